@@ -69,8 +69,9 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
-     * Returns a watch for changes to all keys that start with a prefix. When the watch has to deliver the current
-     * values of those keys, such as after a reset, the watch scans the whole store.
+     * Returns a watch for changes to all keys that start with a prefix. Whenever the watch has to deliver the current
+     * values of those keys, it scans the whole store. This happens, for example, when a subscriber needs changes that
+     * the store no longer keeps.
      *
      * @param prefix the prefix of the keys to watch
      * @return the watch

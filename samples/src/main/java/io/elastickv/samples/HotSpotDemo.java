@@ -269,8 +269,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     }
 
     /**
-     * Returns the planner's reason for leaving uneven load in place, or an empty string. For example, an existing
-     * cluster may not act because no node is short of CPU.
+     * Returns the placement planner's reason for not balancing the load, or an empty string if it gives none. For
+     * example, when the demo runs against an existing cluster, the reason may be that no node is short of CPU.
      */
     private static String whyNot(ClusterView cluster) {
         return cluster.plan(TIMEOUT).notDone().stream()

@@ -8,7 +8,7 @@ import java.util.UUID;
 
 /** Derives a short key in the same slot as another key, so that one atomic batch can change both keys. */
 public final class SlotTags {
-    /** For each slot, the smallest positive number whose decimal text belongs to that slot. */
+    /** For each slot, the smallest positive number whose decimal digits, used as a key, hash to that slot. */
     private static final int[] TAGS = findTags();
 
     private SlotTags() {}

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads the user entries of a backup file. The entries that the store keeps for its own use are skipped, except for the
- * records of transactions.
+ * Reads the user entries of a backup file. The entries that the store keeps for its own use are never returned. Among
+ * those, the records of transactions are read to find out which transactions had committed.
  *
  * <p>The backup may have been taken after a transaction committed but before its writes were applied to all slots. To
  * return the whole transaction, this class replaces the file's entries for the affected keys with the writes that the
@@ -72,7 +72,8 @@ final class BackupContents {
 
     /**
      * Returns the key prefixes that an export must include so that the keys with {@code prefix} can be read correctly.
-     * These are {@code prefix} itself and the prefixes of the transaction records.
+     * Besides {@code prefix} itself, these are the prefixes under which transactions store their prepared writes and
+     * their commits. Those records are needed to finish a transaction that was committed but only partly applied.
      */
     static List<byte[]> prefixesFor(byte[] prefix) {
         return List.of(
@@ -88,8 +89,9 @@ final class BackupContents {
     }
 
     /**
-     * Returns a time in milliseconds since 1970. Fencing tokens that are derived from this time or a later time are
-     * larger than every token that was issued before the backup.
+     * Returns a time, in milliseconds since 1970, from which the fencing tokens of locks can safely be derived after a
+     * restore. A token that is derived from this time or a later time is larger than every token that was issued before
+     * the backup.
      */
     long millisAboveTokens() {
         return millisAboveTokens;
@@ -99,7 +101,10 @@ final class BackupContents {
         return info;
     }
 
-    /** Visits every user entry. A key that changed during the export may be visited twice with the same value. */
+    /**
+     * Visits every user entry. If a key was modified while the backup was being written, the same entry may be visited
+     * twice. Both visits then have the same value.
+     */
     void forEach(Visitor visitor) {
 
         BackupInfo again = read((key, value, expiresAtMillis) -> {

@@ -61,9 +61,9 @@ public final class ReservedKeys {
     }
 
     /**
-     * Returns the length of the prefix under which a shard indexes the key, or 0 if the key is not indexed. The prefix
-     * is a complete {@link #mapPrefix} or a {@link #systemPrefix}. The records of watch history are not indexed,
-     * because they are written constantly but rarely searched.
+     * Returns the length of the key's {@link #mapPrefix} or {@link #systemPrefix}. A shard keeps an index of the keys
+     * that share such a prefix. Returns 0 for a key that is not indexed, which is a key with neither prefix or a record
+     * of watch history. Watch history is written constantly but rarely searched.
      */
     public static int groupLength(byte[] key) {
         if (startsWith(key, SYSTEM)) {

@@ -42,14 +42,14 @@ final class HistoryKeeper {
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
     /**
-     * How much longer than the leader a follower waits before it requests the removal of expired history. The leader's
-     * command usually arrives first and makes the follower's request unnecessary.
+     * Every replica of a shard can request the removal of expired watch history. A follower waits this much longer than
+     * the leader, so that the leader's request usually makes the follower's request unnecessary.
      */
     private static final long FOLLOWER_DELAY_MILLIS = 3_000;
 
     /**
-     * The instances of all nodes in this JVM. These nodes share the JVM's memory, so they also share one memory budget
-     * for watch history.
+     * The {@code HistoryKeeper} of every node in this JVM. These nodes share the JVM's memory, so they also share one
+     * memory budget for watch history.
      */
     private static final Set<HistoryKeeper> IN_THIS_JVM = Collections.newSetFromMap(new WeakHashMap<>());
 
@@ -127,9 +127,9 @@ final class HistoryKeeper {
             if (canLimit) {
                 limit(shard, slot, route.replicas(), budget.shareBytes(shard.limits.slots(), allSlots, shards.size()));
             } else if (isDue(shard, shard.usage.nextExpiryMillis())) {
-                // The command that limits the history is not available before cluster version 3. In every version,
-                // however, a shard removes its expired watch registrations after any write command. This empty eviction
-                // serves only to trigger that removal.
+                // Before cluster version 3, the LimitHistory command is not available, but expired watch registrations
+                // must still be removed. A shard removes them after any write command, so send a write that changes no
+                // key: an eviction with an empty list.
                 send(shard.host, slot, new Command.EvictExpired(List.of()), LimitHistory.UNLIMITED);
             }
         }
@@ -138,7 +138,7 @@ final class HistoryKeeper {
     private void limit(Watched shard, int slot, List<String> replicas, long shareBytes) {
         String self = context.config().name();
         if (!replicas.contains(self)) {
-            return; // The local replica is not a voter yet. The voters would remove any limit that this node set.
+            return; // This node is not a voter yet, and each voter's LimitHistory removes the limits of non-voters.
         }
         long maxAgeMillis = context.config().storage().watchHistoryMaxAge().toMillis();
         Map<String, Long> limits = shard.limits.bytesByNode();

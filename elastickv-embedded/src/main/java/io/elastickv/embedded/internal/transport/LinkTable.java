@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The links of a node, indexed by address and by node name. A {@link Link} holds the state of the communication with
  * one peer.
  *
- * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A node's name is then
- * assigned to the link that has received frames from the most recently started process of that node. Lookups are
- * lock-free, and changes synchronize on this object.
+ * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A node can have several
+ * links, for example if it restarts at another address. A lookup by name returns the link that has received frames from
+ * the node's most recently started process. Lookups are lock-free, and changes synchronize on this object.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
@@ -72,8 +72,9 @@ final class LinkTable {
     }
 
     /**
-     * Assigns a node name to a link provisionally, based on the JGroups view or the catalog. An identity learned from a
-     * received frame takes precedence, so a name that belongs to a reachable link is not reassigned.
+     * Provisionally assigns a node name to a link, based on JGroups' member list or the cluster's metadata. The sender
+     * names in received frames are more reliable than those sources, so a name is never taken away from a link whose
+     * peer is reachable.
      */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
@@ -90,9 +91,10 @@ final class LinkTable {
     }
 
     /**
-     * Returns the link for the sender of a frame, which is a new link if a different node has taken over the address. A
-     * link never changes its name, so items queued for one node cannot reach another node. Returns null if the channel
-     * is closed or the link was replaced concurrently.
+     * Returns the link for the node that sent a frame. This is normally {@code link}. If a node with another name has
+     * taken over the address, a new link replaces {@code link}, so that messages queued for the old node cannot reach
+     * the new node. Returns null if that replacement fails because the channel is closed or another thread has already
+     * replaced the link.
      */
     @Nullable
     Link ofSender(Link link, Frames.Header header, byte[] frame) {
@@ -140,9 +142,9 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // The frame has a lower incarnation (start number) than the known peer. While that peer is reachable, the
-            // frame must come from an earlier process. If the peer has been silent, a lower number instead means that
-            // the peer has restarted with a clock that was set back.
+            // The incarnation is a number that grows with each start of a node. This frame has a lower one than the
+            // process that is currently reachable, so it comes from an earlier process. For an unreachable peer, a
+            // lower number is accepted: the number may come from a clock that was set back before a restart.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
@@ -151,8 +153,8 @@ final class LinkTable {
         boolean firstTime = link.incarnation == Long.MIN_VALUE;
         setIdentity(link, header, name, frame);
 
-        // If a reachable node already has this name, that node keeps the name. The second process may be misconfigured
-        // and about to be refused, so it must not displace the running node.
+        // If the sender uses the name of another node that is reachable, that other node keeps the name. The sender may
+        // be misconfigured and about to be refused, so it must not displace a running node.
         link.duplicateName = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
         if (link.duplicateName || sameProcess) {
             return sameIncarnation || firstTime ? Sender.KNOWN : Sender.NEW;
@@ -191,8 +193,8 @@ final class LinkTable {
     }
 
     /**
-     * Records the link for a name as supplied by a higher layer, replacing any link that was supplied for the name
-     * before.
+     * Records that, according to the code that uses the transport, the named node is at the address of {@code link}.
+     * This replaces any address that was supplied for the node in this way before.
      */
     synchronized void learn(String name, Link link) {
         for (Link other : byAddress.values()) {

@@ -193,8 +193,9 @@ final class SeedLinks {
             IpAddress ip = ipOf(address);
             now = new Place(before.node, ip);
             if (ip != null && !ip.equals(before.ip) && places.replace(address, before, now)) {
-                // Log routine changes at DEBUG. A seed's host name may be a service name that resolves to a different
-                // node each time, and the first resolution of a newly added node's host name is expected.
+                // Two changes are routine and logged at DEBUG. One is a new IP address of a seed, whose host name may
+                // be a service name that resolves to a different node each time. The other is the first IP address of a
+                // newly added node.
                 log.atLevel((before.node == null) == (before.ip == null) ? Level.INFO : Level.DEBUG)
                         .log("{}: {} now resolves to {}", context.nodeName(), address, ip);
                 follow(before, ip);
@@ -228,8 +229,8 @@ final class SeedLinks {
     }
 
     /**
-     * Adds an address to JGroups' discovery. Otherwise this node's view would not merge with the view of a node that
-     * has joined later.
+     * Adds an address to the hosts that JGroups contacts to discover members. Without this, JGroups would not merge
+     * this node's member list with that of a node that joined the cluster later.
      */
     void addToDiscovery(IpAddress seed) {
         changeDiscovery(seeds -> !seeds.contains(seed) && seeds.add(seed));

@@ -16,10 +16,12 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The library name that the Lettuce client reports. Lettuce is the only client that fails if it is configured to
-     * read from replicas and a master has no replica. For Lettuce, {@code CLUSTER NODES} therefore lists nodes a second
-     * time, as replicas with a different ID. This works because Lettuce identifies nodes by ID. Other clients identify
-     * nodes by address and must not receive the duplicate entries.
+     * The library name that the Lettuce client reports. Unlike other clients, Lettuce fails if it is configured to read
+     * from replicas and a master has no replica. To give the masters replicas, the {@code CLUSTER NODES} reply for
+     * Lettuce lists nodes a second time, as replicas with different IDs.
+     *
+     * <p>Lettuce identifies nodes by ID, so it takes these entries for additional nodes. Other clients identify nodes
+     * by address and must not receive the duplicate entries.
      */
     private static final String LETTUCE = "lettuce";
 

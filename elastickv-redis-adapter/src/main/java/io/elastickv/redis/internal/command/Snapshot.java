@@ -107,14 +107,17 @@ final class Snapshot {
         return nowMillis;
     }
 
-    /** Returns whether the store's time can be determined, which requires a key that has an expiry. */
+    /**
+     * Returns whether the store's current time can be computed. This requires that a key with an expiry has been read,
+     * because the time is that key's expiry time minus its remaining time to live.
+     */
     synchronized boolean canDeriveTime() {
         return expiring != null;
     }
 
     /**
-     * Returns whether the given time is known to have been in the future when the data was read. A key that existed at
-     * the read had not expired yet, so the key's expiry time and all later times were still in the future.
+     * Returns whether {@code millis} is known to have been in the future when the data was read. That is known if
+     * {@code millis} is at or after the expiry time of a key that was found, because that key had not expired yet.
      */
     synchronized boolean isInFuture(long millis) {
         return millis >= firstExpiryMillis;

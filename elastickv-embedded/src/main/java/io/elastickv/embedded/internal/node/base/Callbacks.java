@@ -43,8 +43,8 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor that calls watch subscribers. This executor batches its tasks separately from the completion
-     * of futures, so that a slow subscriber does not delay a future.
+     * Returns the executor that calls watch subscribers. It runs its tasks in batches. These batches never contain the
+     * tasks that complete futures, so that a slow subscriber does not delay a future.
      */
     public Executor listening() {
         return listening::add;
@@ -59,8 +59,8 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor for the application's functions on keys. Like {@link #own}, it uses the node's threads. It
-     * batches its tasks separately, because a function may be slow.
+     * Returns the executor for the functions that the application runs on keys. It uses the node's threads, never the
+     * application's executor. A function may be slow, so functions never share a batch of tasks with other work.
      */
     public Executor functions() {
         return functions::add;

@@ -101,7 +101,8 @@ final class SnapshotFetch {
     }
 
     /**
-     * Reuses this transfer for a new leader's offer of a snapshot, if the snapshot being fetched is recent enough.
+     * Called when a new leader tells this replica to fetch a snapshot while this transfer is still running. If the
+     * snapshot being fetched reaches at least {@code newLeastIndex}, the transfer continues and serves the new request.
      *
      * @return false if the transfer has ended or its snapshot is too old
      */
@@ -407,7 +408,8 @@ final class SnapshotFetch {
 
             @Override
             public void failure(RpcFailure failure) {
-                // The source releases the files anyway when it has received no request for a while.
+                // The failure is harmless. The node that sent the snapshot releases the checkpoint's files on its own
+                // when it has received no request for a while.
             }
         });
     }

@@ -6,10 +6,11 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Detects replicas that keep looking for a leader although they are not members of their group.
  *
- * <p>Such a replica is called an orphan. An orphan remains when a leader creates a replica and sends it data, but fails
- * before the replica's membership is committed. The orphan's node cannot simply delete the replica, because the group
- * may have relied on its data. The deletion is safe only once the node receives a later configuration that does not
- * include the replica (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}).
+ * <p>When a leader creates a replica and sends it data, but fails before the replica's membership is committed, the
+ * replica is left behind as an <em>orphan</em>. The orphan's node cannot simply delete the replica, because the group
+ * may have relied on its data. The deletion is safe only once the node receives a committed configuration that lacks
+ * the replica and is at least as new as the configuration that would have added it (see
+ * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}).
  *
  * <p>All calls for one shard must be made on that shard's event loop.
  */
@@ -32,8 +33,8 @@ final class OrphanReplicas {
 
     /**
      * Records a report that {@code node} has an orphan, which is a replica that looks for a leader but is not a member
-     * of the group. Returns true if the orphan has been reported for a long time and no committed configuration has
-     * excluded it yet. After a result of true, the waiting period starts again.
+     * of the group. Returns true if the reports have continued for {@link #ORPHAN_AFTER_NANOS} and {@link #told} has
+     * not been called for the orphan. After a result of true, that time is counted from zero again.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
@@ -49,8 +50,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that a committed configuration excludes the orphan. One such configuration is enough, however long the
-     * node takes to delete the replica.
+     * Records that the group has committed a configuration that excludes the leftover replica on {@code node}, so that
+     * the node may delete the replica. {@link #isLasting} then returns false for this replica, however long the
+     * deletion takes.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -15,7 +15,8 @@ public interface ReplicaRecords {
     Path path();
 
     /**
-     * Returns the replicas that the directory holds in the cluster of {@code layout}, or null if it has never held any.
+     * Returns the replicas that this node's data directory holds, or null if it has never held any. {@code layout}
+     * identifies the cluster to which the replicas must belong.
      *
      * @throws IllegalStateException if the file is damaged or belongs to another directory or cluster
      */

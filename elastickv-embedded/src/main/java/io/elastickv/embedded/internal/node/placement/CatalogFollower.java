@@ -151,8 +151,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     }
 
     /**
-     * Passes the heavily read keys that the catalog lists to the routes of their shards. Every node spreads the reads
-     * of these keys over all replicas.
+     * Tells the route of each shard which of the shard's keys the catalog lists as heavily read. This node then spreads
+     * the reads of these keys over all replicas of the shard, as every other node does.
      */
     private void relieve(CatalogState after) {
         for (CatalogShard shard : after.shards().values()) {
@@ -163,7 +163,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         }
     }
 
-    /** Applies the catalog's settings to a local replica, unless the replica already has this revision. */
+    /**
+     * Applies the catalog's settings to a local replica, unless the replica already has the settings from this revision
+     * of the catalog.
+     */
     void applyTo(ShardHost host, CatalogState state) {
         if (!host.follows(state.revision())) {
             return;
@@ -192,7 +195,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         peers.layout(layout);
-        // Use the layout, because after a restart it may be newer than this node's copy of the catalog.
+        // Take the members from the stored cluster layout, because after a restart it may be newer than this node's
+        // copy of the catalog.
         for (Member member : layout.members()) {
             Member known =
                     earlier == null ? null : earlier.member(member.name()).orElse(null);
@@ -212,8 +216,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // Detect this node's own removal by comparing the stored member lists rather than two catalog revisions. The
-        // first revision that a restarted node receives may already lack the node.
+        // To detect this node's own removal, compare the stored member list before and after this update. Comparing two
+        // catalog revisions could miss the removal, because the first revision that a restarted node receives may
+        // already lack the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));
@@ -222,7 +227,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
 
     private void fireOperationEvents(CatalogState before, CatalogState after) {
         if (before.revision() == 0) {
-            return; // This is the node's first copy of the catalog, so its operations are not reported as new.
+            return; // This is the node's first copy of the catalog, so fire no events for the operations in it.
         }
         after.running().forEach((id, operation) -> {
             if (id >= before.nextOperation()) {

@@ -55,9 +55,9 @@ public final class ClusterActions implements Actions {
     /**
      * Returns the leader of a group, or null if it is unknown.
      *
-     * <p>The router forgets the source shard of a merge as soon as that shard owns no slots. The placement driver must
-     * still reach the shard, to confirm the merge and to have the data of the last slots sent. If the router has no
-     * route, this method therefore asks the shard's replicas.
+     * <p>If the router has no route to the shard, this method asks the shard's replicas. That happens during a merge,
+     * because the router forgets a shard as soon as the shard has given away all its slots. The placement driver must
+     * still reach that shard, to confirm the merge and to make the shard send the data of its last slots.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);
@@ -103,7 +103,8 @@ public final class ClusterActions implements Actions {
             return NO_LEADER;
         }
         if (leader.equals(node)) {
-            // The local route may be outdated. A linearizable read proves that a majority still follows the node.
+            // The local route says that the node already leads, but the route may be outdated. Confirm it with a
+            // linearizable read on that node, which succeeds only if a majority still follows the node.
             return control.ownership(leader, shard, deadline()) != null
                     ? Answer.DONE
                     : Answer.noLeader("node " + node + " has not confirmed that it is the leader");

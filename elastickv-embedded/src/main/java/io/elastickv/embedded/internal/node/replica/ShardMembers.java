@@ -36,14 +36,17 @@ public final class ShardMembers {
     }
 
     /**
-     * Returns the version number with which this configuration's replicas are stored in a route. A later configuration
-     * has a higher number.
+     * Returns the version number that a shard's route stores along with the replica list from this configuration. A
+     * later configuration has a higher number.
      */
     static long epoch(Configuration configuration) {
         return 1 + configuration.version();
     }
 
-    /** Adds the initial members from the layout, and starts passing all changes to the groups' routes. */
+    /**
+     * Adds the members that each group had when the cluster was formed. From now on, every change of a group's members
+     * is passed to the group's route, which this node uses to address requests.
+     */
     public void open(ClusterLayout layout, IntFunction<@Nullable ShardRoute> byGroup) {
         for (ShardPlacement placement : layout.groups()) {
             formed.add(placement.id());
@@ -72,7 +75,10 @@ public final class ShardMembers {
         return now.version() == committed.version();
     }
 
-    /** Returns whether the cluster was formed with these members of {@code shard}, so that every node knows them. */
+    /**
+     * Returns whether {@code committed} is the configuration that {@code shard} had when the cluster was formed. Every
+     * node already knows that configuration.
+     */
     public boolean isAsFormed(int shard, Configuration committed) {
         return committed.version() == 0 && formed.contains(shard);
     }
@@ -137,7 +143,10 @@ public final class ShardMembers {
                         + ", from which this node has not heard yet: start them, or make them reachable";
     }
 
-    /** Returns whether {@code member} is stored in the data directory with the identity {@code nodeId}. */
+    /**
+     * Returns whether the replica with the Raft member ID {@code member} belongs to the data directory whose ID is
+     * {@code nodeId}.
+     */
     public static boolean isIn(String member, String nodeId) {
         String key = MemberId.key(member);
         String directory = ReplicaKey.directoryOf(nodeId);

@@ -11,8 +11,8 @@ import java.util.Set;
 public interface Observations {
 
     /**
-     * Returns the replicas of all known groups by group id. The result includes {@code Catalog.GROUP} and groups that
-     * are not in the catalog.
+     * Returns the replicas of all known Raft groups by group id. The result includes the group that stores the catalog
+     * ({@code Catalog.GROUP}), and groups that the catalog does not list.
      */
     Map<Integer, ReplicaSet> members();
 
@@ -27,7 +27,7 @@ public interface Observations {
 
     /**
      * Returns the highest {@link io.elastickv.embedded.internal.common.ClusterVersion} that all the given nodes
-     * support. Returns the first version while any of the nodes is unreachable.
+     * support. While any of the nodes is unreachable, returns the lowest version that exists.
      */
     int versionOf(Set<String> nodes);
 

@@ -15,8 +15,8 @@ final class ShardTable {
 
     final int size;
     /**
-     * Whether the shard has a running or planned operation. The other arrays do not reflect the effect of that
-     * operation.
+     * Whether a placement operation, such as moving a replica, is running or planned for the shard. The other arrays do
+     * not reflect the effect of that operation.
      */
     final boolean[] busy;
     /** Whether a load report for the shard has been received. */
@@ -73,8 +73,8 @@ final class ShardTable {
             replicaCost[s] = costs.replica(load);
             int count = state.replicas().size();
             if (!state.relieved().isEmpty() && count > 0) {
-                // While one of the shard's keys is under hot-key relief, the followers serve reads too, so all replicas
-                // share the cost of the reads.
+                // The shard has a heavily read key whose reads are spread over all replicas, so the replicas share the
+                // cost of the reads.
                 double spread = leadCost[s] * load.readPart();
                 replicaCost[s] += spread / count;
                 leadCost[s] -= spread;
@@ -144,7 +144,9 @@ final class ShardTable {
         return false;
     }
 
-    /** Returns the cost that {@code node} sheds if its replica of the shard moves away. */
+    /**
+     * Returns the CPU cost that the shard causes on {@code node}, and that the node saves if its replica moves away.
+     */
     double costOn(int shard, int node) {
         return replicaCost[shard] + (leader[shard] == node ? leadCost[shard] : 0);
     }

@@ -15,8 +15,11 @@ import java.util.List;
  *
  * <p>The leader never resends entries because of a timeout, since it cannot distinguish a slow link from a lost
  * message. Instead, it sends an empty append request after the entries, on the same connection. If any of the entries
- * were lost, the follower rejects the empty request, and only then does the leader resend them. On the connection for
- * small messages, the regular heartbeat serves as this empty request.
+ * were lost, the follower rejects the empty request, and only then does the leader resend them.
+ *
+ * <p>The leader has two connections to each follower: one for small messages, and a bulk connection for large append
+ * requests. Only the bulk connection needs extra empty requests to detect lost entries, because heartbeats serve that
+ * purpose on the other connection.
  */
 final class AppendSender {
 
@@ -104,8 +107,9 @@ final class AppendSender {
         if (heartbeatDue || peer.snapshotNoticePending || (peer.reachable && peer.sentRound < s.reads.round())) {
             sendFast(peer, append(heartbeatIndex(peer), List.of()));
             if (peer.state == State.NEEDS_SNAPSHOT && (heartbeatDue || isSnapshotNoticeDue(peer))) {
-                // The snapshot notice is sent right after a heartbeat, because the response to the heartbeat shows the
-                // leader whether the follower still needs the snapshot.
+                // The notice that the follower needs a snapshot always comes right after a heartbeat. The follower's
+                // response to that heartbeat shows the leader whether the follower has installed a snapshot in the
+                // meantime.
                 peer.snapshotNoticePending = false;
                 peer.snapshotNoticeNanos = s.nowNanos;
                 s.out.send(peer.name, new SnapshotRequired(s.election.term(), s.log.firstIndex() - 1));
@@ -136,9 +140,10 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // Large append requests are in flight on the bulk connection, and the heartbeat may overtake them on the other
-        // connection. To avoid a rejection, the heartbeat refers to an entry that has already arrived. If that entry
-        // has been compacted, the heartbeat refers to index 0, which every log matches.
+        // A heartbeat uses the connection for small messages, so it may overtake the append requests that are still in
+        // flight on the bulk connection. To avoid a rejection, the heartbeat's prevIndex is the last index that the
+        // follower is known to have received. If the leader has compacted that entry, prevIndex is 0, which every log
+        // matches.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -160,8 +165,9 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // If the entries are too large for the connection for small messages, the probe is sent without them. On
-            // the bulk connection, the next heartbeat would overtake the probe, and the entries would be sent twice.
+            // This request probes where the follower's log matches. It must use the same connection as heartbeats, so
+            // it is sent empty if its entries would need the bulk connection. If a heartbeat overtook the probe, the
+            // entries would be sent twice.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -183,16 +189,17 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // Changing to the connection for small messages requires waiting until the large append requests have arrived.
-        // If more entries are waiting to be sent, a small request therefore uses the bulk connection too.
+        // A small request normally uses the connection for small messages. To keep the order, it would first have to
+        // wait for all requests in flight on the bulk connection, and would hold up the entries behind it. If there are
+        // such entries, the small request uses the bulk connection instead.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;
         }
         AppendRequest append = append(peer.nextIndex - 1, entries);
         if (bulk) {
-            // The request may be queued on the bulk connection for seconds. It therefore does not count as a heartbeat
-            // or as the message of a ReadIndex round, and those messages are still sent separately.
+            // The request may be queued on the bulk connection for seconds, so it does not replace a heartbeat or the
+            // message of a ReadIndex round. The leader still sends those on the connection for small messages.
             s.out.sendBulk(peer.name, append);
         } else {
             sendFast(peer, append);
@@ -257,7 +264,8 @@ final class AppendSender {
         for (int i = 0; i < entries.size(); i++) {
             LogEntry entry = entries.get(i);
             if (entry.index() != fromIndex + i || entry.term() != s.log.termAt(entry.index())) {
-                // The read began in an earlier term, before the tail of the log was replaced.
+                // The entries read from disk no longer match the log. The disk read began in an earlier term, and the
+                // tail of the log has been replaced since then.
                 retryLogReadLater(peer);
                 return;
             }

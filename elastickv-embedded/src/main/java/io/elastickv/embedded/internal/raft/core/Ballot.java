@@ -11,20 +11,20 @@ import java.util.List;
  * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3).
  *
  * <p>A voter that may have lost the tail of its log (see {@link LogLossRecovery}) votes only if its operator has
- * accepted data loss. Its vote does not prove that the candidate has the committed entries of the terms that the loss
- * affects. For each affected term, the candidate must therefore meet one of two conditions in addition to having a
- * majority:
+ * accepted data loss. Such a voter reports the highest term from which it may have lost entries. It can no longer
+ * reject a candidate for lacking those entries, so a majority alone is not enough. For each reported term, one of two
+ * conditions must also hold:
  *
  * <ul>
- *   <li>A majority of all voters has voted for the candidate and has lost no entries of that term.
- *   <li>So many voters have reported a possible loss of that term's entries with their votes that the voters without a
- *       loss cannot form a majority. Waiting for such a majority is then pointless. The group continues from the
- *       candidate's log, and any entries that this log lacks are lost.
+ *   <li>The candidate has a majority even without the voters that may have lost entries of the reported term.
+ *   <li>So many of the candidate's voters may have lost entries of the reported term that all other voters together are
+ *       not a majority. Waiting for more votes is then pointless. The group continues from the candidate's log, and any
+ *       entries that this log lacks are lost.
  * </ul>
  *
- * <p>A voter's possible loss of entries is ignored if it affects only terms before the term of the candidate's last
- * entry. The leader that created the candidate's last entry was elected under the same rules and had all entries of
- * earlier terms. Every log that contains that entry therefore has the earlier entries too.
+ * <p>If the candidate's last entry has term T, a voter's possible loss of entries from terms before T is ignored. The
+ * leader of term T passed these same election checks, so it had all entries of earlier terms. The candidate's log
+ * matches that leader's log up to the candidate's last entry, so the candidate has them too.
  */
 final class Ballot {
 

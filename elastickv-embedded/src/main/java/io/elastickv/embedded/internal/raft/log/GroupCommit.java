@@ -234,8 +234,8 @@ final class GroupCommit {
         try {
             LOG.error("the completion callback of a log batch threw an exception", thrown);
         } catch (OutOfMemoryError e) {
-            // The batch's callback has already run. If this error propagated, the caller would retry and call the
-            // callback a second time.
+            // Ignore the failure to log. If this error propagated, the caller would retry and run the batch's
+            // completion callback a second time.
         }
     }
 }

@@ -22,7 +22,7 @@ final class Replay {
     private final Map<Integer, GroupLog> groups = new HashMap<>();
     private @Nullable GroupLog lastGroup;
 
-    // These fields result from the records that belong to the node and not to a group.
+    // These fields are set by the log records that describe the node's log as a whole, rather than one Raft group.
     private long start = LogFormat.FIRST_SEGMENT;
     private byte mark = LogFormat.MARK_CLOSED;
     private String bootId = "";
