@@ -48,8 +48,8 @@ final class NodeHeatMap {
     }
 
     /**
-     * Returns the SVG document. Notes before the first sample are left out, as are notes and operations outside the
-     * time span of the picture.
+     * Returns the SVG document. A note is a label on a vertical line that marks a point in time. Notes that precede the
+     * first load measurement are left out, as are notes and operations outside the time span of the picture.
      *
      * @param title the heading of the picture
      * @param loads for each node, its load as a multiple of the mean, ordered by time; a sample is drawn from the time

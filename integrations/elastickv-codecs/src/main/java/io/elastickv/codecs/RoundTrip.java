@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * comparison therefore walks both object graphs. A reported difference names fields and classes, but never values.
  */
 final class RoundTrip {
-    /** Two objects that should match. {@code exact} is false where only their types must match. */
+    /**
+     * An original object and its deserialized copy. If {@code exact} is true, their values must match. Otherwise only
+     * their types must match.
+     */
     private record Pair(
             @Nullable Object original,
             @Nullable Object copy,
@@ -165,9 +168,9 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // Some fields may not be JSON properties. If equals still reports that the two objects are equal, those fields
-        // are assumed to hold cached results and are not compared. If all fields are properties, do not call equals,
-        // because a generated equals method overflows the stack on a cyclic object graph.
+        // If some fields are not JSON properties, call equals. If it returns true, assume that those fields only hold
+        // cached results, and do not compare them. If all fields are JSON properties, avoid equals, because a generated
+        // equals method overflows the stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -194,8 +197,10 @@ final class RoundTrip {
 
     /**
      * Returns the value of a field of the original object, for comparison with the copy. Jackson writes the result of
-     * the field's getter, which may replace null with a default or sort a list. Such a change loses no data unless
-     * {@code equals} notices the difference, so in these two cases this method returns the getter's result.
+     * the field's getter, which can differ from the field. This method returns the getter's result instead of the
+     * field's value if the getter only replaces null with a default or only reorders a list. However, if the object's
+     * {@code equals} could notice that change, the change counts as data loss, and this method returns the field's
+     * value.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {
@@ -257,7 +262,10 @@ final class RoundTrip {
                 || (!shape.overridesEquals() && !original.getClass().isArray());
     }
 
-    /** Pairs the elements of two sets of the same size: first by {@code equals}, and the rest by their JSON. */
+    /**
+     * Pairs the elements of two sets of the same size. Equal elements are paired first. The remaining elements of each
+     * set are then sorted by their JSON and paired in that order.
+     */
     private void match(Collection<?> originals, Collection<?> copies, BiConsumer<Object, Object> action) {
         if (originals.size() == 1) {
             action.accept(originals.iterator().next(), copies.iterator().next());

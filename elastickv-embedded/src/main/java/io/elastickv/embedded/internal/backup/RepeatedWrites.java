@@ -24,7 +24,10 @@ final class RepeatedWrites {
     private static final Duration ATTEMPT = Duration.ofSeconds(10);
     private static final long PAUSE_MILLIS = 100;
 
-    /** Starts a write. The future's result is the number of the write's entries that had already expired. */
+    /**
+     * Starts a write of one or more key-value entries. The future's result is the number of those entries whose expiry
+     * time had already passed.
+     */
     interface Write extends Function<AsyncKeyValueStore, CompletableFuture<Integer>> {}
 
     private final AsyncKeyValueStore store;

@@ -94,8 +94,9 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * Requires that a lock is still held with this fencing token. The key is the internal key that stores the lock's
-     * holders and waiters. Valid only as a requirement of a batch.
+     * Requires that a lock is still held with this fencing token. The condition is checked on the internal key that
+     * stores the lock's holders and waiters. It may be used only as a condition for a whole batch, not for a single
+     * write.
      */
     record Held(long token) implements Precondition {
 

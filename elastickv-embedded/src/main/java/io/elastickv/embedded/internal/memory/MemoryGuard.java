@@ -22,8 +22,8 @@ public final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
 
     /**
-     * The fraction of the process's memory limit at which the node is full. The remainder is for requests in flight,
-     * and for writes that arrive before all nodes have been notified.
+     * The fraction of the process's memory limit at which the node is full. The remaining memory is reserved for
+     * requests in flight, and for writes that arrive before all nodes have learned that this node is full.
      */
     private static final double HIGH = 0.85;
 
@@ -49,14 +49,17 @@ public final class MemoryGuard {
 
     /**
      * The amount of data that was stored when the process came near its memory limit. Deleting data frees space inside
-     * the process but does not shrink the process. The guard therefore decides whether there is room again by comparing
-     * the stored data with this amount.
+     * the process but does not shrink the process. The size of the process therefore cannot show that there is room
+     * again, so the guard compares the currently stored amount with this field instead.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 
     private volatile boolean full;
 
-    /** Stored bytes that do not count towards the limit, because they are dropped when memory gets scarce. */
+    /**
+     * The bytes of watch history (past changes that are kept for watchers) that can be dropped when memory gets scarce.
+     * They do not count towards the memory limit.
+     */
     private volatile long droppableBytes;
 
     /**
@@ -103,8 +106,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns how much data the node can store, from which the budget for watch history is derived. Keys are indexed on
-     * the heap, so the heap size limits the result even with off-heap storage.
+     * Returns how much data the node can store. The caller uses the result to decide how much memory may hold past
+     * changes for watchers. Keys are indexed on the heap, so the heap size limits the result even with off-heap
+     * storage.
      */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, HEAP_BYTES);
@@ -134,9 +138,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns how much more data the node can take. With heap storage, {@code historyBytes} of watch history count as
-     * free because the history can be dropped. With off-heap storage they do not, because dropping history does not
-     * shrink the process.
+     * Returns how much more data the node can take. {@code historyBytes} is the size of the past changes that are kept
+     * for watchers and can be dropped. With heap storage, these bytes count as free. With off-heap storage they count
+     * as used, because dropping them does not shrink the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();

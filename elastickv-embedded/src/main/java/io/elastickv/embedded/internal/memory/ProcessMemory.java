@@ -38,8 +38,8 @@ public final class ProcessMemory {
     }
 
     /**
-     * Returns the smallest limit of a control group and its ancestors. The root of the hierarchy is included, because a
-     * container sees its own group there.
+     * Returns the smallest memory limit among a control group (cgroup) and its ancestors. The root of the cgroup
+     * hierarchy is included, because inside a container the container's own cgroup appears as the root.
      */
     private long least(String hierarchy, String group, String file) {
         Path top = root.resolve(hierarchy);

@@ -199,8 +199,9 @@ final class GroupCheckpoints {
     }
 
     /**
-     * Returns whether the delay after a failed snapshot fetch has elapsed. The caller reports the failure to the core
-     * only at that point, because the report makes the core request a snapshot again.
+     * Returns whether the delay after a failed snapshot fetch has elapsed. The caller waits for this delay before it
+     * reports the failed fetch to the {@code RaftCore}, because the core reacts to the report by requesting a snapshot
+     * again.
      */
     boolean retryDue(long nowNanos) {
         if (retryAtNanos == NEVER || nowNanos - retryAtNanos < 0) {

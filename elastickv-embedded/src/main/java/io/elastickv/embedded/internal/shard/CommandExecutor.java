@@ -133,7 +133,8 @@ final class CommandExecutor {
     }
 
     /**
-     * Runs the action on the slot that all keys share. If there are no keys, the action runs on the first owned slot.
+     * Runs the action on the slot (hash partition) to which all the keys belong. If there are no keys, the action runs
+     * on the lowest slot that this shard owns.
      */
     private CommandResult onSlotOfAll(List<byte[]> keys, SlotAction action) {
         if (owned.isEmpty()) {
@@ -154,8 +155,9 @@ final class CommandExecutor {
     }
 
     /**
-     * Runs the action between {@code beginWrite} and {@code endWrite}. If the action throws, {@code endWrite} is
-     * deliberately skipped so that readers never see a partial write.
+     * Runs the action between {@code beginWrite} and {@code endWrite}, which mark the slot as being modified. If the
+     * action throws, {@code endWrite} is deliberately skipped. The slot then stays marked, so readers never see the
+     * partial write.
      */
     private CommandResult bracket(int slot, SlotAction action) {
         store.beginWrite(slot);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers a {@link SlotQuery}. Queries for the entries of a map may run on any thread, and all other queries must run
- * on the apply thread.
+ * on the thread that applies the shard's log.
  */
 final class SlotQueries {
     private static final byte[] NOTHING = {};

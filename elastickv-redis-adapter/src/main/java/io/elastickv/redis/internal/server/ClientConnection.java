@@ -214,7 +214,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         return false;
     }
 
-    /** Submits the command that was delayed by a pause, unless another pause has started. */
+    /** Submits the command that {@code CLIENT PAUSE} has delayed, unless another {@code CLIENT PAUSE} now delays it. */
     private void endPause() {
         execute(() -> {
             byte @Nullable [][] request = held;

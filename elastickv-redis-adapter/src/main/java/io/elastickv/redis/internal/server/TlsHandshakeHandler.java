@@ -52,7 +52,10 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
      * requires no name.
      */
     private @Nullable PeerNameCheck nameCheck;
-    /** The handshake timeout, which is non-null while the connection holds a permit of {@link #handshakes}. */
+    /**
+     * The scheduled task that ends a handshake that takes too long. It is non-null while the connection holds a permit
+     * of {@link #handshakes}, the semaphore that limits the number of concurrent handshakes.
+     */
     private @Nullable Future<?> deadline;
 
     TlsHandshakeHandler(TlsSettings settings, Semaphore handshakes, RefusalLog refusals) {

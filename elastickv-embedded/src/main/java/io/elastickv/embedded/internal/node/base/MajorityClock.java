@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * even number of clocks, the median is the earlier of the two middle clocks. A single wrong clock therefore does not
  * expire keys early, even on a leader.
  *
- * <p>The other members' clocks are stored as offsets from a monotonic clock, so a jump of this node's wall clock is
- * detected immediately. Thread-safe.
+ * <p>Each other member's time is stored as an offset from this node's monotonic clock. If this node's wall clock jumps,
+ * those times do not jump with it, so the jump is detected immediately. Thread-safe.
  */
 public final class MajorityClock implements LongSupplier {
 
@@ -25,8 +25,8 @@ public final class MajorityClock implements LongSupplier {
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The two readings of other members' clocks between which this node's clock must lie to be the median. Both are
-     * offsets from the monotonic clock, in milliseconds.
+     * The range in which this node's time is the median of all known clocks. The bounds come from other members'
+     * clocks, and are stored as offsets from this node's monotonic clock, in milliseconds.
      */
     private record Bounds(long earlier, long later) {}
 

@@ -18,12 +18,13 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The split origin of a shard, which describes how the shard's log began. The origin is the same for all replicas and
- * never changes. A replica without a checkpoint starts from the origin, and the shard's current slots and members then
- * follow from the log.
+ * The slots and members that a shard had at the start of its log, called the shard's origin. The origin is the same for
+ * all replicas and never changes. A replica that has no checkpoint (saved state) starts from the origin, and applies
+ * the log to reach the shard's current slots and members.
  *
- * <p>The text form in files and messages is {@code parent epoch first-last[,first-last...] configuration}. The
- * configuration is the result of {@link Configuration#encode} in hexadecimal digits.
+ * <p>In files and messages, an origin is written as {@code parent epoch first-last[,first-last...] configuration}. Each
+ * {@code first-last} is a range of slots, and {@code configuration} is the group's members, encoded by
+ * {@link Configuration#encode} and written in hexadecimal digits.
  *
  * @param shard the shard's ID
  * @param parent the shard that this shard was split off from, or {@link #NONE} for one of the cluster's initial shards
@@ -108,7 +109,7 @@ public record SplitOrigin(int shard, int parent, long epoch, List<SlotRange> slo
         }
     }
 
-    /** Returns the configuration that the group of {@code placement} had when the cluster was formed. */
+    /** Returns the Raft configuration that the shard described by {@code placement} had when the cluster was formed. */
     public static Configuration initial(ClusterLayout layout, ShardPlacement placement) {
         List<String> voters = new ArrayList<>();
         for (String node : placement.replicas()) {
@@ -122,7 +123,7 @@ public record SplitOrigin(int shard, int parent, long epoch, List<SlotRange> slo
         return Configuration.of(voters);
     }
 
-    /** Creates a state machine in the state at the start of the shard's log. */
+    /** Creates the shard's state machine as it was before the first log entry was applied. */
     public ShardStateMachine newMachine(StorageEngine engine) {
         return ShardStateMachine.create(shard, epoch, SlotRanges.of(slots), engine, StorageOptions.DEFAULTS);
     }

@@ -1,6 +1,6 @@
 /**
- * A node's data directory: its identity, its small text files, and the mapping from each member to its current
- * directory (ADR 0006).
+ * Manages a node's data directory, including the directory's identity and the small text files in it. This package also
+ * tracks which data directory each member of the cluster currently uses (ADR 0006).
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.directory;

@@ -107,11 +107,12 @@ public final class ClusterEntry {
     }
 
     /**
-     * Starts to bring the node into a cluster. Depending on the configuration, the node joins an existing cluster,
-     * searches for one by discovery, founds its own, or forms one with the seeds.
+     * Starts to bring the node into a cluster. Depending on the configuration, the node joins an existing cluster at
+     * given addresses, searches for a cluster by discovery, or founds a cluster alone. It can also form a cluster
+     * together with the seeds, which are the configured initial members.
      *
-     * <p>If the node founds its own cluster, this method blocks until the cluster exists. The wait ends early if the
-     * node turns out to be a member of an existing cluster. {@code entered} and {@code refused} are called on the
+     * <p>If the node is configured to found a cluster alone, this method blocks until the cluster exists, or until the
+     * node learns that it already belongs to another cluster. {@code entered} and {@code refused} are called on the
      * control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
@@ -143,9 +144,9 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the addresses at which to search for a cluster. If a node is contacting this node but the discovery does
-     * not list it, the result is marked as incomplete. The discovery may be lagging behind, and the unlisted node may
-     * belong to a cluster of which this node is a member.
+     * Returns the addresses at which to search for a cluster. If another node is contacting this node from an address
+     * that is neither discovered nor configured as a seed, the result is marked as incomplete. The discovered addresses
+     * may be out of date, and the other node may belong to a cluster of which this node is already a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -192,7 +193,8 @@ public final class ClusterEntry {
             while (!attempt.isRemembered()
                     && System.nanoTime() - deadlineNanos < 0
                     && !founded.await(10, TimeUnit.MILLISECONDS)) {
-                // Wait here, so that the application can use a single node immediately after starting it.
+                // Wait until the cluster exists, so that the application can use a single-node cluster as soon as the
+                // node has started.
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -200,7 +202,10 @@ public final class ClusterEntry {
         }
     }
 
-    /** Forms a cluster once all seeds have responded, or finds the cluster to which the seeds already belong. */
+    /**
+     * Forms a cluster once all seeds (the configured initial members) have responded, or finds the cluster to which the
+     * seeds already belong.
+     */
     private Formation form(List<PeerAddress> seeds, Consumer<ClusterLayout> formed, Consumer<String> refused) {
         Formation attempt = new Formation(
                 hello(null),
@@ -251,16 +256,16 @@ public final class ClusterEntry {
     }
 
     /**
-     * Rejoins the cluster after the cluster has removed this node. The node keeps its data directory, but the
-     * directory's contents are replaced.
+     * Rejoins the cluster after the cluster has removed this node. The node uses the same path for its data directory,
+     * but the directory's contents are replaced.
      */
     public void rejoin() {
         ClusterLayout known = Objects.requireNonNull(membership.layout());
         join(
                 addresses(known),
                 joined -> {
-                    // The member that responded may not know of the removal yet and may still list this node, so try
-                    // again.
+                    // The member that responded may not know yet that this node was removed, and may still list it as a
+                    // member. If the response has an older member list than the one that this node knows, try again.
                     if (joined.isOlderThan(known)) {
                         threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::rejoin));
                     }
@@ -292,10 +297,12 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the source of peer addresses for a node that is already a member. If a discovery is configured, that
-     * discovery is returned. Otherwise, the source returns the configured seed and join addresses that the cluster's
-     * layout does not contain, because they may be new or additional addresses of members. Returns null if there are no
-     * such addresses.
+     * Returns a function that supplies peer addresses to a node that is already a member. If the configuration has a
+     * discovery function, returns that function.
+     *
+     * <p>Otherwise, the returned function supplies those configured seed and join addresses at which {@code known}
+     * lists no member, because a member may have moved there or may have several addresses. If there are no such
+     * addresses, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

@@ -16,10 +16,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the addresses of sender and receiver to the Raft messages of one replica, and checks the addresses of received
- * messages. The transport identifies only nodes, so each message also carries the replica keys that identify the two
- * group members. A message for another replica on this node is not delivered. For example, this replica must not count
- * a reply to a replica that was lost with the node's previous data directory.
+ * Adds the sender and the receiver to each Raft message that one replica sends, and checks them in each message that
+ * the replica receives. The transport identifies only nodes, so each message also carries two replica keys, which
+ * identify the sending and the receiving replica. A message for another replica on this node is not delivered. For
+ * example, the node may have had an earlier replica that was lost with its data directory, and the current replica must
+ * not count replies that were meant for the earlier one.
  *
  * <pre>
  * length of the sender's key u8 | key | length of the receiver's key u8 | key | message      (keys: UTF-8)
@@ -97,7 +98,8 @@ public final class GroupFrames {
     }
 
     /**
-     * Reads the addresses at the start of a message from the node {@code from}.
+     * Reads the ids of the sending and the receiving replica (their replica keys) at the start of a message from the
+     * node {@code from}.
      *
      * @param payload the received bytes; on return, the buffer is positioned at the Raft message
      * @return the member that sent the message, or null if the message is for another replica

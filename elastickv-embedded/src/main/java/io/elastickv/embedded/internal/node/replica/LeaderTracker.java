@@ -105,9 +105,10 @@ public final class LeaderTracker implements GroupListener {
     }
 
     /**
-     * Handles the removal of the local replica of a shard, after which this node depends on other nodes for the shard's
-     * leader. Forgets the leader that the replica last reported, unless that leader's status confirms it. A stale
-     * leader would otherwise stay in the route forever if the shard has no leader.
+     * Handles the removal of this node's replica of a shard. From then on, this node learns the shard's leader only
+     * from other nodes. This method forgets the last known leader, unless that leader is reachable and reports that it
+     * still leads the shard. Otherwise, if the shard elected no new leader, this node would route requests to the
+     * former leader forever.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);
@@ -130,7 +131,10 @@ public final class LeaderTracker implements GroupListener {
                 new ClusterEvent.ShardStateChanged(shard, state));
     }
 
-    /** Fires the events unless they concern the catalog, which is not a shard and is of no interest to applications. */
+    /**
+     * Fires the events, unless {@code group} is the Raft group that stores the cluster's metadata (the catalog). That
+     * group is not a shard and is of no interest to applications.
+     */
     private void publish(int group, ClusterEvent... news) {
         if (group != Catalog.GROUP) {
             events.fire(news);

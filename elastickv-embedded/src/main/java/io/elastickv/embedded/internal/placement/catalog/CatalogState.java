@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * atomic batch that succeeds only if the catalog is still at the revision on which the change was based. The nodes
  * receive the change as a {@link CatalogDelta}.
  *
- * <p>Every revision is validated as a whole. Exactly one shard must own each of the 16384 slots, and the ids of all
- * shards and running operations must have been allocated from the catalog's counters.
+ * <p>Every revision of the catalog is validated as a whole. Each of the 16384 slots (hash partitions of the key space)
+ * must be owned by exactly one shard. The id of every shard and running operation must be one that the catalog's id
+ * counters have already issued.
  */
 public final class CatalogState {
 
@@ -197,7 +198,10 @@ public final class CatalogState {
         return past.isEmpty() ? 0 : past.get(past.size() - 1).endedMillis();
     }
 
-    /** Returns the encoded revision record, which differs in every revision, or null if this state is empty. */
+    /**
+     * Returns the encoded record that holds this revision's number and time, or null if this state is empty. No two
+     * revisions have the same record.
+     */
     public byte @Nullable [] revisionRecord() {
         return revision == 0 ? null : CatalogCodec.encode(new CatalogCodec.Revision(revision, millis));
     }
@@ -342,7 +346,10 @@ public final class CatalogState {
         return settings;
     }
 
-    /** Returns the preferred leader and the timestamps of the catalog's own group, in the form of a shard record. */
+    /**
+     * Returns a record for the Raft group that stores the catalog. That group is not a shard, but a
+     * {@link CatalogShard} is reused to hold its preferred leader and the times of its latest placement operations.
+     */
     public CatalogShard self() {
         return self;
     }
@@ -379,8 +386,8 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // The shard that owns the split's requested slots is busy too, because the last step of the split
-                // transfers that shard's leadership.
+                // A shard whose slots all lie within the slots to be split off is the new shard of this split. That
+                // shard is busy too, because the last step of the split transfers its leadership.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

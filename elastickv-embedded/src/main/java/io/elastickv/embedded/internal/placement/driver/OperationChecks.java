@@ -33,8 +33,8 @@ final class OperationChecks {
     }
 
     /**
-     * Checks that the operation may start, and reserves its groups so that this object admits no other operation on
-     * them.
+     * Checks that the operation may start, and marks the Raft groups that it changes as busy. Later calls on this
+     * object refuse other operations on those groups.
      *
      * @throws RefusedException if the operation may not start at the moment
      */

@@ -52,7 +52,10 @@ final class ReplicaSteps implements Steps {
         };
     }
 
-    /** Returns true after the first step, because aborting then would leave a surplus replica or a learner behind. */
+    /**
+     * Returns true once the operation has moved past its first step. Aborting from that point on would leave the shard
+     * with a surplus replica or a learner.
+     */
     @Override
     public boolean isHalfDone(CatalogOperation operation) {
         return operation.at().number() > 0;
@@ -93,8 +96,8 @@ final class ReplicaSteps implements Steps {
             CatalogOperation operation, OfReplicas task, String node, DriverContext context, Attempt attempt) {
         ReplicaState replica = context.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
-            // The replica became a voter despite the rollback, so completing the operation is less work than undoing
-            // it.
+            // The new replica has become a voter before the rollback could remove it. Completing the operation is now
+            // less work than undoing it.
             return added(operation, task, context);
         }
         Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());

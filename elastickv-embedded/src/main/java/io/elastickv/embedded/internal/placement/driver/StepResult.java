@@ -8,8 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of executing a step. The operation moves to another step, finishes, or stays at its current step. The
- * resulting catalog change is made durable before the next step is executed.
+ * The result of executing one step of a placement operation, such as a shard split. The operation moves to another
+ * step, finishes, or stays at its current step. The result is stored durably in the catalog (the cluster's metadata)
+ * before the next step is executed.
  *
  * @param next creates the next step and allocates the ids that the step needs; null if the operation finishes or stays
  *     at its current step

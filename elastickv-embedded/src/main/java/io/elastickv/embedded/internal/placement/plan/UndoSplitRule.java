@@ -5,15 +5,18 @@ import java.util.Map;
 
 /**
  * Undoes splits that do not spread any load. If two adjacent shards have had the same leader and the same replica nodes
- * for a long time, they put their load on the same nodes as a single shard would. They are less efficient than a single
- * shard, because their batches are smaller. However, the rule does not merge shards on a busy node, because two shards
- * can run on two event loops and a single shard cannot.
+ * for a long time, they put their load on the same nodes as a single shard would. Two such shards are less efficient
+ * than one, because each writes smaller batches. The rule therefore merges them, unless their leader's node is busy. On
+ * a busy node, two shards have the advantage that they can run on two event loops.
  *
- * <p>The rule merges one pair at a time and only moves small shards, because slots are unavailable while they move.
+ * <p>The rule merges one pair of shards at a time. A merge moves the keys of one shard into the other, and those keys
+ * are unavailable during the move. The shard whose keys move must therefore be small.
  */
 final class UndoSplitRule {
 
-    /** The amount of data that can pass through the log in about one second. */
+    /**
+     * The maximum amount of data that a merge may move. This much data can pass through a Raft log in about one second.
+     */
     private static final long MAX_MOVED_BYTES = 64L << 20;
 
     private final PlanningPass planning;
@@ -54,8 +57,9 @@ final class UndoSplitRule {
     }
 
     /**
-     * Returns whether the shard is a candidate for a merge. The shard must result from a split, be in use, have had no
-     * operation for a long time, and have a leader whose node is not overloaded.
+     * Returns whether the shard is a candidate for a merge. A candidate has been split or was created by a split, and
+     * still receives requests. It has had no split, leadership transfer, replica change or aborted operation for a long
+     * time. The node of its leader is not overloaded.
      */
     private boolean isAtRest(int shard) {
         ShardState state = shards.state(shard);

@@ -24,8 +24,8 @@ final class CoreState {
 
     long nowNanos;
     /**
-     * A clock reading that was taken after the last event, with which leader leases are checked and granted. The value
-     * is valid only while {@link #clockRead} is true, which is the case during a call to
+     * The time that is used to check and grant leader leases. It was read from the clock after the core received its
+     * latest event. The value is valid only while {@link #clockRead} is true, which is the case during a call to
      * {@link RaftCore#takeEffects(long)}.
      */
     long readNanos;
@@ -181,11 +181,13 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>One possible cause is that an operator accepted data loss and the group continued without the entries. If this
-     * member may have lost the tail of its own log, or its operator has accepted data loss, the result is a
-     * {@link HistoryReplacedException}. That exception permits replacing this member's data with the leader's data. In
-     * all other cases the cause may be a serious fault, so the result is an ordinary exception and no data may be
-     * discarded.
+     * <p>The entries may be missing because an operator accepted data loss and the group continued without them. This
+     * method returns a {@link HistoryReplacedException} in two cases: this member may have lost the tail of its own
+     * log, or an operator has accepted data loss on this member. That exception permits replacing this member's data
+     * with the leader's data.
+     *
+     * <p>In all other cases the cause may be a serious fault. This method then returns a plain
+     * {@link IllegalStateException}, and no data may be discarded.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

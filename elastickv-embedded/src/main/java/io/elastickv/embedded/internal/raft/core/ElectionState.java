@@ -147,8 +147,9 @@ final class ElectionState {
     }
 
     /**
-     * Returns the first election timeout after a start, which is shortest on the preferred leader. Later timeouts
-     * ignore the preferred leader, and safety never depends on it.
+     * Returns the first election timeout after this member starts. If the settings name a preferred leader, that member
+     * gets a shorter timeout than the others, so that it usually campaigns first. Later timeouts ignore this
+     * preference, and Raft's safety never depends on the preference.
      */
     private long firstTimeout() {
         long timeout = config.electionTimeoutNanos();

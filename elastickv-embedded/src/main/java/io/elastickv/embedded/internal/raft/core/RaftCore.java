@@ -100,8 +100,8 @@ public final class RaftCore {
         }
         if (s.log.lastTerm() > s.election.term()) {
             // The log contains an entry of a later term than the stored term. This member has therefore been in that
-            // later term and may have voted in it. It adopts the term in order to reject earlier leaders, and records a
-            // vote for itself so that it cannot vote a second time.
+            // later term and may have voted in it. The member adopts the later term, so that it rejects the leaders of
+            // earlier terms. It also records a vote for itself, which prevents a second vote in the later term.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -133,9 +133,9 @@ public final class RaftCore {
         long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
         if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
-            // This process was paused past a deadline. Messages from that period may still be queued, so the silence of
-            // the peers proves nothing and the timers are extended. They are not extended again until a message has
-            // arrived, because a process that is always late would otherwise never time out.
+            // This process was paused past a deadline. The peers may only seem silent, because their messages may still
+            // be queued, so extend the timers. Do not extend them again until a message has arrived. Otherwise the
+            // timers of a process that is always late would never expire.
             pauseCompensated = true;
             s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
             s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
@@ -237,9 +237,9 @@ public final class RaftCore {
     }
 
     /**
-     * Notifies the first leader of a new group that this member has been created. After a shard split, the leader may
-     * start before the other members exist, and its messages to them are dropped until then. This method has no effect
-     * if the first term has ended or a leader is already known.
+     * Tells the first leader of this member's group that this member now exists. When a shard split creates a group,
+     * the leader may start before this member exists, and its messages to this member are dropped until then. This
+     * method has no effect if the group's first term has ended or this member already knows a leader.
      */
     public void announceAfterSplit() {
         s.checkUsable();
@@ -324,9 +324,10 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether a snapshot at {@code index} may be installed. The snapshot must be newer than the applied state
-     * and must not leave a gap before the log. The caller must check this immediately before it replaces the state
-     * machine's state, and must pass no other event to the core until it has called {@link #snapshotInstalled}.
+     * Returns whether a snapshot at {@code index} may be installed. The snapshot must be newer than the applied state,
+     * and must cover all entries that have been compacted from the log. The caller must check this immediately before
+     * it replaces the state machine's state, and must pass no other event to the core until it has called
+     * {@link #snapshotInstalled}.
      */
     public boolean acceptsSnapshot(long index) {
         return s.rules.acceptsSnapshot(index, s.appliedIndex) && index >= s.log.firstIndex() - 1;
@@ -361,8 +362,9 @@ public final class RaftCore {
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // This member is campaigning or leading, and must stop. Either the snapshot replaces the log on which its
-            // campaign was based, or the snapshot shows that another leader has been elected in the meantime.
+            // This member is campaigning or leading, and must become a follower. Either the snapshot replaces the log
+            // with which this member started its campaign, or the snapshot shows that another leader has been elected
+            // since.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);
@@ -462,7 +464,8 @@ public final class RaftCore {
         }
         if (index > s.appliedIndex) {
             s.appliedIndex = index;
-            // Evict entries early, because every young-generation collection copies the entries that are still cached.
+            // Evict applied entries from the cache early, because every young-generation garbage collection copies the
+            // entries that are still cached.
             long unneeded = s.election.isLeader() ? Math.min(index, s.replication.replicatedIndex()) : index;
             s.log.evictUpTo(unneeded - SPARE_ENTRIES);
         }
@@ -491,9 +494,9 @@ public final class RaftCore {
      * was full. The message must come from the most recent call to {@link #takeEffects()}. The core sends the entries
      * again later.
      *
-     * <p>After the transport has dropped one large message, the peer would reject the following ones because of the
-     * gap. The caller must therefore also drop and report each remaining large message to that peer from the same
-     * {@link Effects}.
+     * <p>The peer would reject the large messages that follow the dropped one, because their entries would leave a gap
+     * in its log. If the same {@link Effects} object holds further large messages for that peer, the caller must
+     * therefore drop them too, and call this method for each.
      */
     public void bulkRefused(Effects.Outbound refused) {
         s.checkUsable();
@@ -550,9 +553,9 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the accumulated actions like {@link #takeEffects()}, and uses the given clock reading for leader leases.
-     * A leader may answer reads under its lease, and a follower may grant a lease. If {@linkplain RaftConfig#leases()
-     * leader leases} are disabled, the two methods are equivalent.
+     * Returns the accumulated actions like {@link #takeEffects()}, but also supplies the current time, which leader
+     * leases need. During this call, a leader may answer reads under its lease, and a follower may grant a lease to its
+     * leader. If {@linkplain RaftConfig#leases() leader leases} are disabled, the two methods are equivalent.
      *
      * @param nowNanos the current time on the same monotonic clock as for {@link #tick}. The clock must have been read
      *     after the last event, because an older reading could make an expired lease appear valid.
@@ -668,16 +671,17 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether the state machine lacks entries that have already been compacted from the log, because their
-     * checkpoint is missing. If so, no entry can be applied until a snapshot is installed.
+     * Returns whether the state machine needs entries that have already been compacted from the log. This happens if
+     * the checkpoint (the saved state) that covered those entries is missing. No entry can then be applied until a
+     * snapshot is installed.
      */
     public boolean stateLost() {
         return s.stateLost();
     }
 
     /**
-     * Returns whether this member has yet to recover acknowledged entries that it may have lost from the tail of its
-     * log. The caller must store this condition durably. If the member restarts while the result is true,
+     * Returns whether this member may have lost acknowledged entries from the tail of its log and has not recovered
+     * them yet. The caller must store the result durably. If the member restarts while the result is true,
      * {@link RestoredState#memoryLost()} must be true again.
      */
     public boolean memoryLost() {

@@ -152,8 +152,9 @@ final class ReadRounds {
     }
 
     /**
-     * Postpones the retransmission of the follower's ReadIndex request. The follower cannot use a response until it has
-     * verified that its committed entries match the leader's log.
+     * Postpones the retransmission of the follower's ReadIndex request. This method is called while the follower has
+     * not yet verified that its committed entries match the leader's log, because the follower could not use a response
+     * during that time.
      */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {

@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one group that results from its log records. The same rules validate a batch before it is written and
- * the log when it is replayed:
+ * The state of one Raft group, as built from the group's records in the log. The following rules are checked before new
+ * records are written, and again when the log is replayed at startup:
  *
  * <ul>
  *   <li>The term never decreases, and the vote never changes within a term.
@@ -14,11 +14,14 @@ import org.jspecify.annotations.Nullable;
  *   <li>A base (the index up to which entries are compacted) never contradicts committed entries.
  * </ul>
  *
- * <p>If the oldest segment files have been freed, the replay at startup begins in the middle of the log and does not
- * yet know up to which index the group's entries were compacted. The group is called <em>unanchored</em> until the
- * replay finds a record with that index. During this time, the group's entries may start at any index and may skip
- * indexes. A gap means that the skipped entries were in freed segments, so they and all earlier entries must have been
- * compacted. At the end of the replay, {@link #settle} checks that no entry after the compacted range is missing.
+ * <p>If the log's oldest segment files have been freed, the replay at startup begins in the middle of the log. The
+ * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
+ * this index, the group is called <em>unanchored</em>.
+ *
+ * <p>The entries of an unanchored group may start at any index and may skip indexes. Skipped entries were in freed
+ * segments, and a segment is freed only after its entries have been compacted. All entries before such a gap must
+ * therefore have been compacted too. At the end of the replay, {@link #settle} checks that no entry after the compacted
+ * range is missing.
  *
  * <p>This class is not thread-safe.
  */
@@ -145,8 +148,8 @@ final class GroupState {
             return "base " + index + " of term " + term + " fits none of the entries " + firstIndex + " to "
                     + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            // The entries between this index and the first replayed entry are still missing. A later record in the log
-            // must either compact them or supply them.
+            // The log is compacted up to index, but the entries replayed so far start later than at index + 1. A later
+            // record in the log must either supply the entries in between or mark them as compacted.
             setBase(index, term);
             return null;
         } else if (hasEntries()) {
@@ -161,9 +164,9 @@ final class GroupState {
     }
 
     /**
-     * Returns whether a compaction record with the given index and term conflicts with the known entries or with the
-     * previous compaction record. This check is for a record that keeps the later entries, so its index and term must
-     * match this log.
+     * Returns whether a record that compacts the log up to {@code index}, an entry of term {@code term}, conflicts with
+     * the known entries or with the previous compaction. This check applies only if the record keeps the entries after
+     * {@code index}, because the record must then fit those entries.
      */
     private boolean contradicts(long index, long term) {
         if (index == base) {
@@ -210,7 +213,10 @@ final class GroupState {
         return null;
     }
 
-    /** Advances the commit index, which is only a hint. The index never decreases and never exceeds the last entry. */
+    /**
+     * Advances the commit index that the log has recorded, which is only a hint and may lag behind the group's actual
+     * commit index. The recorded index never decreases and never exceeds the index of the last entry.
+     */
     void commit(long index) {
         commitIndex = Math.max(commitIndex, Math.min(index, lastIndex));
     }

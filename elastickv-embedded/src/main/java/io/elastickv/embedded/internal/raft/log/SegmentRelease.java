@@ -4,10 +4,12 @@ import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 
 /**
- * Frees the oldest segments once no group needs their entries. Those segments may hold other records that are still
- * needed, such as a group's term and vote. These records are first copied to the end of the log, together with a record
- * that names the oldest remaining segment. Freeing is slow, so only the writer thread does it. Any thread that holds
- * the {@link WriterRole} may call {@link #written}.
+ * Frees the log's oldest segment files once no Raft group needs their entries. Those segments may hold other records
+ * that are still needed, such as a group's term and vote. These records are first copied to the end of the log,
+ * together with a record that names the oldest remaining segment.
+ *
+ * <p>Freeing is slow, so it runs only on the log's dedicated writer thread. In contrast, {@link #written} may be called
+ * by whichever thread currently has the right to write to the log (the {@link WriterRole}).
  */
 final class SegmentRelease {
 
@@ -55,8 +57,8 @@ final class SegmentRelease {
 
     /**
      * Prepares to free the segments that are no longer needed, and returns whether there are any. If so, this method
-     * adds copies of the records that must outlive those segments to {@code frame}. The caller must make the frame
-     * durable and then call {@link #finish}.
+     * copies the still needed records of those segments into {@code frame}, the next batch to be written to the log.
+     * The caller must make that batch durable and then call {@link #finish}.
      */
     boolean begin(GroupCommit frame) {
         if (!mayFree) {
