@@ -4,8 +4,9 @@ import java.util.List;
 
 /**
  * Reports whether a node has caught up with its shards and whether the node can be stopped safely.
- * {@link ClusterView#readiness} obtains this information from the leaders of all shards. The two lists contain
- * human-readable sentences, each of which names its subject.
+ * {@link ClusterView#readiness} obtains this information from the leaders of all shards. The lists {@code missing} and
+ * {@code needed} explain any negative result in human-readable sentences, each of which names what it is about, such as
+ * a shard.
  *
  * <pre>{@code
  * Readiness readiness = node.cluster().readiness(node.name(), Duration.ofMillis(500));
@@ -38,12 +39,14 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * Returns whether the node has all the data that was written to the shards assigned to it. Those shards would then
      * lose no data even if this node's replicas were the only ones to survive.
      *
-     * <p>The result does not depend on the health of other nodes, which makes this method suitable for a readiness
-     * probe. If a node checks itself while a shard has no leader, the node keeps its previous readiness.
+     * <p>The failure of another node does not by itself make this node unready, so this method is suitable for a
+     * readiness probe. If a node checks itself while a shard has no leader to ask, the node reuses its previous result
+     * for that shard.
      *
      * <p>A node that checks itself also reports that it is not ready in two cases in which all its requests would fail.
-     * In the first case, the node has stopped serving because of a failure. In the second case, the node can reach none
-     * of the cluster's initial members, and cannot reach a majority of the replicas of any shard.
+     * In the first case, the node has stopped serving because of a failure. In the second case, the node is cut off: it
+     * can reach none of the nodes that originally formed the cluster, and there is no shard for which it can reach a
+     * majority of the replicas.
      *
      * @return {@code true} if {@link #missing()} is empty
      */

@@ -111,10 +111,11 @@ public final class Elastickv {
      * Sets the host and port at which other nodes reach this node. The address may change between starts, because a
      * node is identified by its data directory.
      *
-     * <p>The default host is 127.0.0.1. If a {@link #discovery} is set, the default is the IP address of this machine's
-     * host name. The default port is {@value #DEFAULT_PORT}, or any free port for a storage-less node. If a
-     * {@link #bindAddress} is set, its host and port are the defaults, except that a wildcard host is replaced by the
-     * IP address of this machine's host name.
+     * <p>If a {@link #bindAddress} is set, its host and port are the defaults. A wildcard host such as {@code 0.0.0.0}
+     * is then replaced by the IP address of this machine's host name.
+     *
+     * <p>Without a bind address, the default host is 127.0.0.1, or the IP address of this machine's host name if a
+     * {@link #discovery} is set. The default port is {@value #DEFAULT_PORT}, or any free port for a storage-less node.
      *
      * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
      * @param port the TCP port; a storage-less node may pass 0 for any free port
@@ -280,10 +281,11 @@ public final class Elastickv {
     }
 
     /**
-     * Prevents the cluster from activating a cluster version later than the given version. The effect is similar to
-     * {@link io.elastickv.api.ClusterAdmin#holdUpgrade}. Set 1 to keep a rollback to the first release possible,
-     * because the first release does not support {@code holdUpgrade}. The default is the latest version that this
-     * library supports.
+     * Sets an upper limit for the cluster version, which is the number that determines which features the nodes may
+     * use. The default is the latest version that this library supports. Like
+     * {@link io.elastickv.api.ClusterAdmin#holdUpgrade}, a limit keeps a rollback to an older release possible. The
+     * first release does not support {@code holdUpgrade}, so set the limit to 1 if you may need to roll back to that
+     * release.
      *
      * @param version the latest cluster version that may be activated, at least 1
      * @return this builder
@@ -448,8 +450,9 @@ public final class Elastickv {
      * lease from a majority falls back to ReadIndex rounds.
      *
      * <p>A lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds. No other leader can be elected
-     * before the lease expires, so failover after a crash takes up to half a second longer. A node also does not vote
-     * during the first 0.3 seconds after its start.
+     * before the lease expires, and the replicas then campaign one after another. Together, these delays make failover
+     * after a crash up to half a second longer. A node also does not vote during the first 0.3 seconds after its start,
+     * because it may have granted a lease before the restart.
      *
      * @return this builder
      */

@@ -112,8 +112,9 @@ public sealed interface Command extends Encodable {
      * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of the first release do not support
      * this command.
      *
-     * <p>On its own, the command has the same results as {@link Increment}. As a step of a batch, its result is a
-     * {@link CommandResult.Written} with the new value, which is marked as not applied if the increment failed.
+     * <p>Outside a batch, the command has the same results as {@link Increment}. As a step of a batch, it returns a
+     * {@link CommandResult.Written}, which contains the new value if the increment succeeded and is marked as not
+     * applied otherwise.
      *
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
@@ -142,8 +143,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Changes the expiry of a key without changing its version. {@link ExpiryChange#NEVER} with
-     * {@link ExpiryRule#IF_ANY} implements "persist". The result is {@link CommandResult.Expired}.
+     * Changes the expiry of a key without changing its version. To remove a key's expiry, like the Redis command
+     * {@code PERSIST}, combine {@link ExpiryChange#NEVER} with {@link ExpiryRule#IF_ANY}. The result is
+     * {@link CommandResult.Expired}.
      *
      * @param expiry the new expiry; a time in the past deletes the key
      * @param rule the condition under which the change takes effect
@@ -330,8 +332,8 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes each of the given keys that has expired by the log time. The keys may be in different slots. The result
-     * is {@link CommandResult.Count}.
+     * Deletes each of the given keys that has expired according to the log time, which is the largest timestamp in the
+     * shard's log. The keys may be in different slots. The result is {@link CommandResult.Count}.
      *
      * @param keys the candidates for deletion
      */
@@ -395,8 +397,9 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes all keys of the shard if the shard owns {@code slot}. The result is {@link CommandResult.WrongShard}, or
-     * {@link CommandResult.Cleared} with the cleared range, after which the caller continues with the next shard.
+     * Deletes all keys of the shard, provided that the shard owns {@code slot}. If it does not, the result is
+     * {@link CommandResult.WrongShard}. Otherwise the result is {@link CommandResult.Cleared} with the range of slots
+     * that was cleared, and the caller continues with the shard that owns the next slot.
      *
      * @param slot one of the slots to clear
      */

@@ -43,7 +43,8 @@ public final class DirectoryLock implements AutoCloseable {
 
     /**
      * The offset of the byte in the lock file that the owner keeps locked. Some versions of this library lock the whole
-     * file instead. Those versions are still kept out, because their lock overlaps both this byte and {@link #GATE}.
+     * file instead. A lock on the whole file includes this byte and {@link #GATE}, so a process that runs such a
+     * version cannot lock a directory that has an owner.
      */
     private static final long OWNED = 0;
 
@@ -118,8 +119,8 @@ public final class DirectoryLock implements AutoCloseable {
                 channel.close();
                 return null;
             }
-            // Read the identity again. A file in a container image gets a new identity when it is first opened for
-            // writing.
+            // Read the file key (such as the inode) again. A file in a container image gets a new key when it is first
+            // opened for writing.
             lockId = idOf(file);
             OWNERS.add(directoryId);
             OWNERS.add(lockId);
@@ -151,8 +152,9 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Records that this owner has just replaced {@code file} with the given content. Every owner replaces that file
-     * exactly once, so any later change of the content reveals another owner.
+     * Records that this process has just replaced the marker file {@code file} with the given content. Every process
+     * that locks the directory replaces that file exactly once. If the content changes later, another process has
+     * therefore taken over the directory.
      */
     public void mark(Path file, String content) throws IOException {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
@@ -184,8 +186,9 @@ public final class DirectoryLock implements AutoCloseable {
 
     /**
      * Like {@link #check}, but skips the check if the last check was at most a millisecond ago. Skipping is safe
-     * because a new owner needs longer than that between replacing the marker file and modifying any other file. Data
-     * must not be acknowledged without a full {@link #check}.
+     * because a process that takes over the directory first replaces the file that {@link #check} reads, and needs more
+     * than a millisecond before it modifies any other file. Before acknowledging a write, always call {@link #check}
+     * itself.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();

@@ -151,8 +151,8 @@ final class LocalClusterAdmin implements ClusterAdmin {
             if (leader != null) {
                 Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
-                    // If the request only ran into the deadline, keep the problem from an earlier answer, because that
-                    // problem makes a more informative error message.
+                    // If the deadline cut this request short, keep the error text from an earlier request, which says
+                    // more than "did not answer".
                     if (!begun || System.nanoTime() - deadlineNanos < 0) {
                         problem = "node " + leader + " did not answer as the shard's leader";
                     }

@@ -16,8 +16,9 @@ package io.elastickv.embedded.internal.raft;
 final class GroupClock {
 
     /**
-     * While the log's timestamps are ahead of the wall clock, this clock runs slow by the fraction {@code 1 / SLOWER}.
-     * As a side effect, a key with a time to live of several hours then expires some minutes late.
+     * While this clock is ahead of the wall clock, it loses one millisecond in every {@code SLOWER} milliseconds, so
+     * that the wall clock catches up. As a side effect, a key with a time to live of several hours then expires some
+     * minutes late.
      */
     private static final long SLOWER = 16;
 
@@ -25,7 +26,7 @@ final class GroupClock {
     private long seenAtNanos;
     private volatile long aheadMillis;
 
-    /** Advances this clock to {@code logMillis}, the largest timestamp in the log, if that timestamp is ahead. */
+    /** Advances this clock to {@code logMillis}, the largest timestamp in the log, if this clock is behind it. */
     void observe(long logMillis, long wall, long nowNanos) {
         if (logMillis > millis(wall, nowNanos)) {
             seenMillis = logMillis;

@@ -100,8 +100,8 @@ final class LogWrites {
     }
 
     /**
-     * Adds a record which states that the replica has recovered the acknowledged entries that it may have lost from the
-     * tail of its log.
+     * Adds a log record which states that the replica again has every entry that it has acknowledged. A replica that
+     * acknowledges entries before they are synced can lose them in a power failure.
      */
     void addMemoryRecovered(EventLoop.LoopBatch batch) {
         batch.logBatch().addMemoryRecovered(group.groupId());

@@ -4,7 +4,8 @@ import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import java.util.List;
 
 /**
- * The initial state of a replica, in addition to the state with which its consensus core was created.
+ * The information about applied entries and checkpoints with which a replica starts. The replica's Raft algorithm
+ * ({@code RaftCore}) is created with its own initial state, which is not part of this record.
  *
  * @param appliedTerm the term of the last entry that the state machine contains, or 0 if it contains none
  * @param snapshots the checkpoints from which the log can be replayed, newest first

@@ -23,8 +23,9 @@ record ArrivingChunk(List<AbsorbPart> parts) {
     }
 
     /**
-     * Returns an instance that also contains {@code part}, or this instance if the part is a duplicate. The first part
-     * of a new attempt replaces the parts of the previous attempt. Returns null if the part is out of sequence.
+     * Returns an instance that also contains {@code part}, or this instance if the part is a duplicate. If {@code part}
+     * is the first part of a new attempt to transfer a chunk, the result contains only that part. Returns null if an
+     * earlier part of the same attempt is missing.
      */
     @Nullable
     ArrivingChunk with(AbsorbPart part) {

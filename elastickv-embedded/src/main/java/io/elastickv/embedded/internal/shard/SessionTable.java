@@ -15,11 +15,13 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>After a slot has moved to this shard, a command for that slot may use a client session that the slot's previous
- * shard opened after the move. This shard does not know such a session, and normally adds it when its first command
- * arrives (ADR 0014). However, an unknown session could also be one that was closed, either here or by a shard from
- * which this shard received slots. If that is possible, the command is rejected, because it may already have been
- * applied.
+ * <p>When a slot moves to this shard, this shard receives a copy of the client sessions of the slot's previous shard. A
+ * client that has not learned of the move may later open a session on the previous shard and then send a command of
+ * that session here. This shard adds such an unknown session when its first command arrives (ADR 0014).
+ *
+ * <p>A session is also unknown after it has been closed, either here or by a shard from which this shard received
+ * slots. A command of a closed session may already have been applied. This shard therefore rejects the command of an
+ * unknown session unless it can rule out that the session was closed.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -217,12 +219,12 @@ final class SessionTable {
     /**
      * Merges the sessions of another shard into this table.
      *
-     * <p>If both shards know a session, their results are combined. The results never conflict, because each command
-     * was applied only by the shard that owned the command's slot.
+     * <p>If both shards know a session, the merged session keeps the command results from both shards. These results
+     * never conflict, because each command was applied only by the shard that owned the command's slot.
      *
      * <p>If one of the two shards does not know a session, that shard may have closed the session and discarded its
-     * results. Keeping the session open could then let a retry be applied a second time. The session is therefore
-     * closed if the shard that does not know it has recently closed any session that was still in use.
+     * results. Keeping the session open could then let a retry be applied a second time. The merge therefore closes the
+     * session if that shard has closed any session whose idle timeout would not have expired yet.
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */

@@ -35,8 +35,8 @@ final class ValueResults {
     }
 
     /**
-     * Appends a result that already has an order number. Results must be restored in the order of their numbers,
-     * followed by a call to {@link #restoreLast}.
+     * Appends a result that {@link #add} has numbered before, without assigning a new number. Restore the results in
+     * the order of their numbers, and then call {@link #restoreLast}.
      */
     void restore(Session session, long sequence, int size) {
         values.put(new Key(session.id, sequence), new Value(session, sequence, size));

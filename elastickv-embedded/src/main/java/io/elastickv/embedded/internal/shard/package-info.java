@@ -2,8 +2,8 @@
  * The deterministic state machine of a shard. It applies each command in the log to the shard's storage exactly once,
  * and it answers queries.
  *
- * <p>Large because the data, the client sessions and the load meters all change in the single step that applies an
- * entry.
+ * <p>Large because applying one log entry updates the stored data, the client sessions and the load measurements
+ * together.
  */
 @NullMarked
 package io.elastickv.embedded.internal.shard;

@@ -5,10 +5,11 @@ import java.nio.ByteBuffer;
 /**
  * A message that knows its encoded size and writes itself directly into a frame.
  *
- * <p>Both methods are normally called on the thread that sends the message, before the send method returns. The message
- * may therefore refer to the caller's state and may be reused afterwards. The exception is a large group message, which
- * the sender thread writes later, so its contents must never change. {@link #writeTo} may run under the lock of an
- * outbox and must only copy bytes.
+ * <p>{@link #size} and {@link #writeTo} are normally called on the caller's thread, before the send method returns. The
+ * message may therefore refer to the caller's state and may be reused afterwards. The exception is a large message for
+ * a Raft group. A background thread writes such a message later, so its contents must never change.
+ *
+ * <p>{@link #writeTo} must only copy bytes, because it may run under the lock of the queue of outgoing messages.
  */
 public interface EncodedMessage {
     /** Returns the exact number of bytes that {@link #writeTo} writes. */

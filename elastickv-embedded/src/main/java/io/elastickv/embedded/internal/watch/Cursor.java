@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Holds a position for each slot of a watch. The text form is the URL-safe Base64 encoding of {@code version u8 = 1 |
- * cluster | watch i64 | ranges | CRC32C}.
+ * Records, for each slot that a watch covers, how far the subscriber has read the slot's changes. The text form is the
+ * URL-safe Base64 encoding of {@code version u8 = 1 | cluster | watch i64 | ranges | CRC32C}.
  *
  * @param ranges consecutive slot ranges, or an empty list if the watch must start with a reset
  */

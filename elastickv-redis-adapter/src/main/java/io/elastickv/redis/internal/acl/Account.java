@@ -15,15 +15,15 @@ public final class Account {
         this.user = user;
     }
 
-    /** Returns the user's current rules. After the account is revoked, the user is off and has no permissions. */
+    /** Returns the user's current rules. After the account is revoked, the user is disabled and has no permissions. */
     public User user() {
         return user;
     }
 
     /**
-     * Replaces the user's rules and returns true. If the new rules switch the user off, or give a password to a user
-     * that had none, the user's existing connections must lose their access. In those two cases, this method keeps the
-     * old rules and returns false.
+     * Replaces the user's rules and returns true, unless the new rules disable the user or give a password to a user
+     * that had none. In those two cases, the user's existing connections must lose their access. This method then
+     * changes nothing and returns false, and the caller revokes this account and creates a new one.
      */
     boolean update(User next) {
         boolean stays = next.on() && (next.noPassword() || !user.noPassword());

@@ -27,10 +27,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadinessCheck {
 
-    /** The maximum duration of a check. It exceeds the heartbeat interval and the lag of a healthy follower. */
+    /**
+     * The maximum duration of a check. It is longer than the heartbeat interval, and longer than a healthy follower
+     * needs to catch up with its leader.
+     */
     private static final long MAX_CHECK_NANOS = 2_000_000_000L;
 
-    /** The timeout for a single leader. It is short so that time remains for the other leaders. */
+    /**
+     * How long a check waits for the response of one group's leader. The wait is short, so that time remains to ask the
+     * leaders of the other groups.
+     */
     private static final long ANSWER_NANOS = 200_000_000L;
 
     private static final long PAUSE_MILLIS = 20;
@@ -86,10 +92,10 @@ public final class ReadinessCheck {
     /**
      * Returns the reason why {@code node} lacks a complete replica of the group, or null if nothing is missing.
      *
-     * <p>If {@code node} is the local node and the group has no leader to ask, a replica that was complete in the
-     * previous check still counts as complete, because a running node does not lose data. Otherwise, the failure of a
-     * leader's node would make all other nodes report that they are not ready, and a load balancer would stop using
-     * them.
+     * <p>If {@code node} is the local node and no leader of the group responds, a replica that was complete (had caught
+     * up with the leader) in the previous check still counts as complete. A running node does not lose data, so this is
+     * safe. Without this rule, the failure of a leader's node would make all other nodes report that they are not
+     * ready, and a load balancer would stop using them.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);

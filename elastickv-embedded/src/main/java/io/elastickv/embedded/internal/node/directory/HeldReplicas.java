@@ -9,20 +9,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which replicas a data directory holds, and the key under which each replica is a member of its group. Also
- * records the keys of removed replicas. A removed replica must never participate again, because its votes and
- * acknowledged entries are lost. Immutable.
+ * Records which replicas a data directory holds, and the {@link ReplicaKey} of each, which identifies the replica in
+ * its Raft group. Also records which keys belonged to removed replicas. A removed replica must never participate again,
+ * because its votes and acknowledged entries are lost. Immutable.
  *
  * <p>In format 2, the file {@code replicas} has these lines:
  *
  * <ul>
  *   <li>{@code elastickv-replicas 2}
- *   <li>{@code cluster=} and {@code node=}, with the IDs of the cluster and the directory that the file was written for
- *   <li>{@code replica=shard key} for each replica
- *   <li>{@code birth=shard}, followed by the text of a {@link SplitOrigin}, for each replica of a shard that was split
- *       off
- *   <li>{@code removed=shard version} for each shard whose replica was removed
- *   <li>the checksum of {@link CheckedText}
+ *   <li>{@code cluster=} with the cluster's ID, and {@code node=} with the data directory's ID
+ *   <li>{@code replica=shard key} for each replica, with the shard's ID and the {@link ReplicaKey}
+ *   <li>{@code birth=shard}, followed by the text of a {@link SplitOrigin}, for each replica of a shard that a split
+ *       created
+ *   <li>{@code removed=shard version} for each shard whose replica was removed, with the highest
+ *       {@link ReplicaKey#version} that must not be used again
+ *   <li>a checksum of the preceding lines (see {@link CheckedText})
  * </ul>
  *
  * <p>A replica without a {@code birth=} line belongs to one of the cluster's initial shards. Format 1, which can also
@@ -49,8 +50,8 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The format of a directory whose log may contain commands that the first release does not support. The lines are
-     * the same as in format {@link #VERSION}.
+     * The format number that this file has if the node's log may contain commands that the first release does not
+     * support. Apart from that number, the file has the same lines as in format {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 
@@ -61,9 +62,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns the replicas that node {@code name} holds when it enters a cluster. If the cluster was formed with this
-     * directory, these are the replicas that the layout assigns to the node. Any other directory, such as the
-     * replacement of a lost directory, starts without replicas.
+     * Returns the replicas that node {@code name} holds when it enters a cluster. If the node took part in forming the
+     * cluster with the data directory {@code nodeId}, these are the replicas that {@code layout} assigns to the node. A
+     * node with any other directory, such as the replacement of a lost directory, starts without replicas.
      */
     public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
@@ -85,7 +86,10 @@ public record HeldReplicas(
         return held.get(shard);
     }
 
-    /** Returns whether a replica of {@code shard} with this key or a later key was removed. */
+    /**
+     * Returns whether {@code key} must not be used again for {@code shard}, because this directory has recorded the
+     * removal of a replica with the same or a higher {@link ReplicaKey#version}.
+     */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);
         return version != null && key.version() <= version;
@@ -123,7 +127,10 @@ public record HeldReplicas(
         return new HeldReplicas(clusterId, nodeId, changed, splitOrigins, removed);
     }
 
-    /** Returns a copy without the replica of {@code shard}. Keys up to {@code version} can never be used again. */
+    /**
+     * Returns a copy without the replica of {@code shard}. A {@link ReplicaKey} whose version is at most
+     * {@code version} can never be used for that shard again.
+     */
     public HeldReplicas without(int shard, long version) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         ReplicaKey key = fewer.remove(shard);
@@ -134,7 +141,10 @@ public record HeldReplicas(
         return new HeldReplicas(clusterId, nodeId, fewer, remainingOrigins, more);
     }
 
-    /** Returns a copy without a replica that never participated in its group. That replica's key may be used again. */
+    /**
+     * Returns a copy without the replica of {@code shard}, which must never have participated in its group. Unlike
+     * {@link #without}, this method lets a later replica use the same {@link ReplicaKey}.
+     */
     public HeldReplicas withoutUnused(int shard) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
         fewer.remove(shard);

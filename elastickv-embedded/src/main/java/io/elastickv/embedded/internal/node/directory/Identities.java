@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maps each member to its current data directory, which is either the original directory or the replacement of a lost
- * one. A node that learns of a replacement stores that fact durably before it tells other nodes. If the lost directory
- * reappears, it is therefore recognized and rejected. Its data is out of date, and two directories must never take
- * turns acting as the same member.
+ * Maps each member to its current data directory. A member that loses its directory continues with a new one. A node
+ * that learns of the new directory stores that fact durably before it tells other nodes, so the lost directory is
+ * recognized and rejected if it reappears. The lost directory's data is out of date, and two directories must never
+ * take turns acting as the same member.
  *
  * <p>Methods that change the mapping block on a disk write and are called on the node's control thread. Thread-safe.
  */
@@ -26,7 +26,10 @@ public final class Identities {
     private static final Logger LOG = LoggerFactory.getLogger(Identities.class);
 
     private static final int NODE_ID_DIGITS = 32;
-    /** The suffix of the placeholder ID that replaces an abandoned directory. Real directory IDs are random. */
+    /**
+     * The suffix of the placeholder directory ID that {@link #abandon} gives a member whose directory it declares lost.
+     * Real directory IDs are random, so in practice they never have this suffix.
+     */
     private static final String NONE = "0".repeat(NODE_ID_DIGITS - 8);
 
     /** Stores a layout durably. */
@@ -56,7 +59,10 @@ public final class Identities {
         this.refused = refused;
     }
 
-    /** Sets the layout when the cluster has formed or when this node rejoins it. */
+    /**
+     * Sets the cluster's layout (its members and their data directories) when the cluster has formed or when this node
+     * rejoins it.
+     */
     public synchronized void formed(ClusterLayout formed) {
         layout = formed;
     }
@@ -127,8 +133,9 @@ public final class Identities {
     }
 
     /**
-     * Accepts a member's new, empty directory as the replacement of its lost directory. A hello without a layout
-     * indicates an empty directory.
+     * Accepts a member's new, empty directory as the replacement of its lost directory. The member describes itself in
+     * the message {@code hello}. Its directory counts as empty if the message contains no {@link ClusterLayout}, which
+     * means that the directory has never been part of a cluster.
      *
      * @param heardOfFormer whether a node with the member's former directory is still alive, as far as this node knows
      * @return whether this call made the new directory the member's current directory
@@ -179,8 +186,8 @@ public final class Identities {
     }
 
     /**
-     * Updates the members to those of a catalog revision. Returns the resulting layout, or null if the cluster has not
-     * formed.
+     * Replaces the list of members with {@code roster}, which comes from the catalog (the cluster's replicated
+     * metadata). Returns the updated {@link ClusterLayout}, or null if the cluster has not formed.
      */
     public synchronized @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
         ClusterLayout known = layout;
@@ -198,7 +205,7 @@ public final class Identities {
         keeper.keep(changed);
         layout = changed;
         if (changed.member(self).isEmpty()) {
-            return; // This node is no longer a member of the cluster. Its removal is reported separately.
+            return; // This node was removed from the cluster. Other code reports that.
         }
         if (nodeId != null && !nodeId.equals(changed.nodeIdOf(self))) {
             refused.accept(replaced(changed, self, Objects.requireNonNull(nodeId)));

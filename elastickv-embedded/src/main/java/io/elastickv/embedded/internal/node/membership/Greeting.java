@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Responds to the hello requests of nodes that are looking for their cluster.
  *
- * <p>A node that has ever been a member reports its cluster from the very first response, long before its replicas are
- * recovered. Otherwise, members that have lost their directories would mistake the node for a new node and form an
- * empty cluster in place of the existing one. Thread-safe.
+ * <p>If this node has ever been a member of a cluster, every response names that cluster, even right after a restart,
+ * while the node's replicas are still being recovered. Otherwise, members that have lost their data directories would
+ * mistake this node for a new node, and would form an empty cluster in place of the existing one. Thread-safe.
  */
 final class Greeting {
 
@@ -22,8 +22,8 @@ final class Greeting {
         ClusterLayout layout();
 
         /**
-         * Accepts a node with an empty directory as the member that it previously was, if that is allowed. Runs
-         * {@code then} afterwards in either case.
+         * If the sender of {@code hello} is a member that has returned with an empty data directory, tries to accept
+         * that directory in place of the lost one. Always runs {@code then} afterwards.
          */
         void greet(Hello hello, Runnable then);
     }
@@ -56,15 +56,18 @@ final class Greeting {
     }
 
     /**
-     * Records that this node is joining a cluster. From then on, the node's hello is not marked as storage-less unless
-     * the node really stores no data. The contacted nodes may be seeds that are waiting to form a cluster with this
-     * node, and they ignore storage-less nodes.
+     * Records that this node is joining a cluster. Until then, a node without a cluster may claim in its {@link Hello}
+     * messages that it stores no data, so that other nodes do not form a cluster with it. A joining node stops making
+     * that claim, because the nodes that it contacts may be waiting to form a cluster with it.
      */
     void joins() {
         joins = true;
     }
 
-    /** Records that this node is forming a cluster, so that incoming hellos are passed to the formation. */
+    /**
+     * Records that this node is trying to form a cluster. Incoming {@link Hello} requests are then passed to
+     * {@code attempt}.
+     */
     void forms(Formation attempt) {
         formation = attempt;
     }

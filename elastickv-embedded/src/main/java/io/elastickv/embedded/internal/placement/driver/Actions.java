@@ -89,8 +89,8 @@ public interface Actions {
      * only while the shard's epoch (the version of its slot ownership) is {@code expectedEpoch}, so this method changes
      * the epoch.
      *
-     * <p>The answer is "done" when the shard has a different epoch. The answer is therefore also "done" if the delayed
-     * request has already taken effect.
+     * <p>The answer is "done" as soon as the shard's epoch is no longer {@code expectedEpoch}. A split or give request
+     * also changes the epoch, so "done" can also mean that the delayed request took effect first.
      *
      * @param epoch the shard's new epoch if no such request has taken effect; the shard's slots stay the same
      */

@@ -28,18 +28,18 @@ public interface Steps {
     StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why);
 
     /**
-     * Returns whether the operation is partially complete, so that aborting it at its current step would leave it
-     * neither done nor undone. The driver waits longer for such an operation, because the nodes involved may only be
-     * restarting. See {@link DriverSettings#halfDoneMillis}.
+     * Returns whether aborting the operation at its current step would leave some of its changes in place. The driver
+     * waits longer before it aborts such an operation, because the nodes involved may only be restarting. See
+     * {@link DriverSettings#halfDoneMillis}.
      */
     default boolean isHalfDone(CatalogOperation operation) {
         return false;
     }
 
     /**
-     * Prevents a pending split, or a pending release of slots in a merge, from ever taking effect, unless it already
-     * has. Such a request applies only to one epoch (version of the slot ownership), so this method makes the shard
-     * change its epoch. On success, the shard has a new epoch and still owns all its slots.
+     * Cancels a request to split the shard, or to release some of its slots in a merge, if the request has not taken
+     * effect yet. Such a request is valid for only one epoch (version of the slot ownership), so this method makes the
+     * shard change its epoch. On success, the shard has a new epoch and still owns all its slots.
      *
      * @param epoch the epoch that the shard would have after the pending change
      * @return the shard's record with the new epoch, or null if the change has taken effect or the outcome is not known
@@ -52,9 +52,9 @@ public interface Steps {
     }
 
     /**
-     * Returns the shard's updated record if {@link #fence} has cancelled the pending change to the shard, and null
-     * otherwise. A shard whose change was cancelled reports a new epoch (version of the slot ownership) and unchanged
-     * slots.
+     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. That is the case if the
+     * shard reports a new epoch (version of the slot ownership) but still owns all its slots. Returns the shard's
+     * catalog record with the new epoch in that case, and null otherwise.
      */
     static @Nullable CatalogShard fenced(CatalogShard shard, Ownership owned) {
         return owned.epoch() != shard.epoch() && owned.owns(shard.slots())

@@ -6,10 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the records of a frame to the logs of their groups. The records are validated before the frame is written, and
- * are made visible once the frame is durable. Both steps throw an {@link OutOfMemoryError} if the heap is full. Each
- * batch tracks its own progress, so a repeated call with the same frame resumes at the same record. Only the thread
- * that holds the {@link WriterRole} may use this class.
+ * Passes the records of a frame to the logs of their Raft groups. A frame is a list of record batches that are written
+ * to disk together. {@link #accept} validates the records before the write, and {@link #publish} makes them visible
+ * once they are durable.
+ *
+ * <p>Both methods throw an {@link OutOfMemoryError} if the heap is full. Calling the method again with the same frame
+ * resumes at the record that failed. Only the thread that holds the right to write to the log (the {@link WriterRole})
+ * may use this class.
  */
 final class GroupPublisher {
 
@@ -20,7 +23,7 @@ final class GroupPublisher {
     }
 
     /**
-     * Validates the records and adds them to the pending state of their groups.
+     * Validates the records and registers them with the logs of their groups, without making them visible yet.
      *
      * @throws LogMisuseException if a record is inconsistent with its group's earlier records
      */
