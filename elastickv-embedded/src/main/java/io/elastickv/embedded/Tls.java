@@ -100,8 +100,8 @@ public final class Tls implements Supplier<SSLContext> {
 
     /**
      * Returns settings whose key is derived from a secret that all nodes share. Anyone who can reach a node's port can
-     * test guesses offline, so use a random secret, such as the output of {@code openssl rand -base64 32}. Leading and
-     * trailing white space is ignored.
+     * obtain enough data to test guesses of the secret offline, so use a random secret, such as the output of
+     * {@code openssl rand -base64 32}. Leading and trailing white space is ignored.
      *
      * @param secret the secret with which this node authenticates itself
      * @param alsoAccepted other secrets that peers may use while the cluster's secret is being changed
@@ -123,11 +123,12 @@ public final class Tls implements Supplier<SSLContext> {
     }
 
     /**
-     * Returns a copy of these settings that accepts only peers whose certificate contains a DNS name. The peer's host
-     * is then not checked. Use this method if the certificate authority also signs certificates for other applications.
+     * Returns a copy of these settings that accepts only peers whose certificate contains the DNS name {@code name}.
+     * The certificate then need not name the peer's host. Use this method if the certificate authority also signs
+     * certificates for other applications.
      *
-     * <p>A Redis adapter that uses the returned settings applies the name to its clients, provided that the adapter
-     * requires client certificates.
+     * <p>If a Redis adapter uses the returned settings and requires client certificates, each client's certificate must
+     * contain {@code name} too.
      *
      * @param name the required DNS name; {@code *} as the first label matches any single label
      * @return the new settings

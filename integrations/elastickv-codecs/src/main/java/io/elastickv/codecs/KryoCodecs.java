@@ -18,8 +18,11 @@ import java.util.function.Supplier;
  * Codec<User> users = KryoCodecs.of(User.class, Address.class);
  * }</pre>
  *
- * <p>A codec reads each encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable. For
- * the keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ * <p>After encoding a value, a codec decodes it as a check, and throws {@link IllegalArgumentException} if that fails.
+ *
+ * <p>To use a codec for the keys of a new map, wrap it in {@link Codecs#withoutHashTag}. Otherwise, bytes that happen
+ * to be braces can act as a hash tag and put many keys into one slot. Do not add the wrapper for an existing map,
+ * because the keys written without it would no longer be found.
  */
 public final class KryoCodecs {
     private static final int FIRST_BUFFER_BYTES = 256;

@@ -60,15 +60,18 @@ public interface GroupSnapshots {
     interface Capture extends AutoCloseable {
 
         /**
-         * Writes the view as a durable checkpoint. This method blocks, so it must run on a background thread. It may be
-         * called only once.
+         * Writes this copy-on-write view of the state as a durable checkpoint. This method blocks, so it must run on a
+         * background thread. It may be called only once.
          *
          * @return the retained checkpoints, newest first, including the new checkpoint
          * @throws RuntimeException if the checkpoint cannot be written; the existing checkpoints remain intact
          */
         List<Snapshot> write();
 
-        /** Releases the view. This method must always be called. It is idempotent and may be called from any thread. */
+        /**
+         * Releases this copy-on-write view of the state. This method must always be called. It is idempotent and may be
+         * called from any thread.
+         */
         @Override
         void close();
     }
@@ -85,7 +88,10 @@ public interface GroupSnapshots {
         void failed(Throwable cause);
     }
 
-    /** A fetched snapshot that is durable locally and has been loaded alongside the current state. */
+    /**
+     * A fetched snapshot that is durable locally and has been loaded into memory, but has not replaced the state
+     * machine's current state yet.
+     */
     interface Incoming extends AutoCloseable {
 
         /** Returns the description of the snapshot. */

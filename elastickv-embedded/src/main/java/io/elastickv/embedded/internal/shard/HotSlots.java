@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hot slots of a shard, each with a sketch of its most frequently used keys. Immutable except for the counts in the
- * sketches.
+ * The hot (heavily used) slots of a shard. Each has a <em>sketch</em>, which holds approximate access counts for the
+ * slot's most frequently used keys. Immutable except for these counts.
  */
 final class HotSlots {
 
@@ -14,7 +14,10 @@ final class HotSlots {
     private static final int MAX_SLOTS = 8;
     /** The minimum operation rate of a hot slot. A lower rate cannot overload a node. */
     private static final double MIN_OPS_PER_SECOND = 100;
-    /** The minimum share of the shard's operations that a hot slot must also receive. */
+    /**
+     * The minimum share of the shard's operations that a slot must receive to become hot. The slot must also reach
+     * {@link #MIN_OPS_PER_SECOND}.
+     */
     private static final double MIN_SHARE = 0.1;
     /**
      * A hot slot stays hot until its rate falls below this fraction of {@link #MIN_OPS_PER_SECOND} or its share falls
@@ -45,7 +48,7 @@ final class HotSlots {
         return of(slot) != null;
     }
 
-    /** Returns the sketch of a slot, or null if the slot is not hot. */
+    /** Returns the approximate access counts for the keys of a slot, or null if the slot is not hot. */
     private @Nullable SpaceSaving of(int slot) {
         for (int i = 0; i < slots.length; i++) {
             if (slots[i] == slot) {
@@ -56,7 +59,8 @@ final class HotSlots {
     }
 
     /**
-     * Selects the slots that are currently hot. Slots that were already hot keep their sketches.
+     * Selects the slots that are currently hot. Slots that were already hot keep the access counts of their keys,
+     * scaled by {@code fade}.
      *
      * @param before the previous hot slots, or null if there were none
      * @param first the slot that {@code opsPerSecond[0]} refers to
@@ -100,8 +104,8 @@ final class HotSlots {
     }
 
     /**
-     * Returns the hot slots from {@code first} to {@code last}, or null if there are none. The result shares its
-     * sketches with this instance.
+     * Returns the hot slots from {@code first} to {@code last}, or null if there are none. The result and this instance
+     * share the objects that count key accesses.
      */
     @Nullable
     HotSlots within(int first, int last) {

@@ -21,15 +21,16 @@ public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
 
     /**
-     * The limits of the first release, which apply until the log sets others: 10,000 sessions, one hour, 262,144
-     * results (more than half a minute of a busy node's writes), and 64 MiB of values.
+     * The limits of Elastickv's first release, which apply until a log entry sets others. A shard keeps at most 10,000
+     * sessions and closes a session after one idle hour. It keeps at most 262,144 results per session (more than half a
+     * minute of a busy node's writes), and 64 MiB of values in all results.
      */
     public static final SessionLimits FIRST = new SessionLimits(10_000, 3_600_000, 1 << 18, 64L << 20);
 
     /**
      * The limits that a leader proposes for its shard. The limits suit a node with a dozen shards and a heap of only
-     * 256 MB. The heap limit of 8 MiB per shard holds about 200,000 results, which covers the writes in flight from a
-     * dozen fully loaded nodes.
+     * 256 MB. Each shard's sessions may use 8 MiB of heap. That holds about 200,000 command results, enough for the
+     * writes in flight from a dozen fully loaded nodes.
      */
     public static final SessionLimits DEFAULTS = new SessionLimits(10_000, 3_600_000, 1 << 18, 8L << 20, 8L << 20);
 

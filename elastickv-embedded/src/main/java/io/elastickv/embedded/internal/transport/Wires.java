@@ -14,18 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a node's fast connections ({@link Wire}), which carry small messages and are read and written by the event
- * loops. There is one to each reachable peer, on the same port as the bulk connection that JGroups uses.
+ * Opens a node's <em>fast connections</em> ({@link Wire}), which carry small messages and are read and written by the
+ * event loops. A node has one to each reachable peer, in addition to the <em>bulk connection</em> that JGroups uses.
+ * Both kinds use the same port.
  *
- * <p>Of two nodes, the node with the lower address connects. After the handshake, that node sends a four-byte greeting,
- * a version byte and its own address. The other node replies with the version, and frames can then be sent. A peer that
- * does not support fast connections does not recognize the greeting and closes the socket. In that case, the bulk
- * connection continues to carry all traffic.
+ * <p>The node with the lower address opens the fast connection. Once connected, it sends a four-byte greeting, a
+ * protocol version byte and its own address. The peer replies with the version byte, and messages can then be sent. A
+ * peer that does not support fast connections closes the socket instead, and JGroups' connection continues to carry all
+ * traffic.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);
 
-    /** The first bytes of a fast connection. A bulk connection starts with JGroups' cookie "bela" instead. */
+    /**
+     * The first bytes of a {@link Wire} connection. They distinguish it from a JGroups connection, which starts with
+     * "bela".
+     */
     private static final byte[] GREETING = {'e', 'k', 'v', 'w'};
 
     static final int GREETING_BYTES = 4;
@@ -41,14 +45,17 @@ final class Wires {
         this.links = links;
     }
 
-    /** Adds an event loop. Fast connections are opened once there is a loop, and are distributed over all loops. */
+    /**
+     * Adds an event loop to those that share the work of serving the {@link Wire} connections. No such connection is
+     * opened until the first loop is added.
+     */
     void add(WireLoop loop) {
         loops.add(loop);
     }
 
     /**
-     * Opens a fast connection to a peer if one is missing and an attempt is due. Called periodically by the monitor
-     * thread.
+     * Opens a {@link Wire} connection to the peer if there is none and the next attempt to connect is due. Called
+     * periodically by {@link LinkMonitor}.
      */
     void keep(Link link, long now) {
         WireAttempts attempts = link.wireAttempts;

@@ -8,8 +8,9 @@ public interface Decoder<K, V> {
     Decoder<Bytes, Bytes> RAW = new Raw(true);
 
     /**
-     * Like {@link #RAW}, but the subscriber does not receive the current entries after a reset. Used by caches, which
-     * only remove changed keys.
+     * Like {@link #RAW}, but a reset (the event that tells a subscriber to discard its copy of the data) is not
+     * followed by the current entries. Used by caches, which need no values because they only evict the keys that
+     * changed.
      */
     Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
 

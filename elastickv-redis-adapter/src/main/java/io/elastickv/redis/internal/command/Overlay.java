@@ -37,10 +37,12 @@ import org.jspecify.annotations.Nullable;
  * <p>When a command needs data that has not been read from the store yet, the command fails and the missing data is
  * recorded in {@link #neededReads()}. The transaction then reads that data and runs its commands again.
  *
- * <p>All commands of a transaction see the same current time. The adapter's clock may differ from the store's clock, so
- * the overlay prefers the store's time. That time is available only if the transaction has read a key with an expiry:
- * it equals the key's expiry time minus the key's remaining time to live. When a key is written with an absolute expiry
- * time, the store and not the overlay finally decides whether that time has already passed.
+ * <p>All commands of a transaction see the same current time. The Redis adapter's clock may differ from the store's
+ * clock, so this class uses the store's time if it can. It can only after the transaction has read a key with an
+ * expiry: the store's time is that key's expiry time minus its remaining time to live.
+ *
+ * <p>If a command writes a key with an absolute expiry time, the store makes the final decision on whether that time
+ * has already passed.
  */
 final class Overlay {
 
@@ -48,7 +50,8 @@ final class Overlay {
     private static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * A key that exists, or that the transaction wrote with an expiry time that has already passed.
+     * The state of a key that the transaction has found in the store or has written. If the transaction set the key's
+     * expiry time, that time may already have passed.
      *
      * @param value the value, or null if the value has not been read
      * @param version the version, which is negative if the transaction wrote the value
@@ -75,9 +78,9 @@ final class Overlay {
     private final Map<Bytes, Optional<Entry>> written = new LinkedHashMap<>();
 
     /**
-     * The relative expiries (times to live) that this transaction has set, by the absolute time that was reported for
-     * them. A time to live starts at the commit, whose time is not known yet, so a command that reads the key receives
-     * an estimated absolute time. If the command copies that time to another key, this map restores the time to live.
+     * Maps each estimated expiry time that a command has been given to the time to live behind the estimate. A time to
+     * live that this transaction sets starts only at the commit, so a command that reads the key receives an estimated
+     * absolute time. If the command copies that time to another key, the other key gets the time to live from this map.
      */
     private final Map<Long, Expiry> relativeExpiries = new HashMap<>();
 
@@ -105,8 +108,8 @@ final class Overlay {
     }
 
     /**
-     * Returns whether the total size of all value writes exceeds the limit. Every write counts in full, because a
-     * command that changes part of a value copies the whole value.
+     * Returns whether the values that the transaction has written total more than {@code maxWrittenBytes}. Each write
+     * adds the length of the whole new value, because even a command that changes part of a value copies all of it.
      */
     boolean exhausted() {
         return writtenBytes > maxWrittenBytes;
@@ -176,7 +179,8 @@ final class Overlay {
         }
         long time = at.instant().toEpochMilli();
         if (!snapshot.has(key) && !snapshot.canDeriveTime()) {
-            // Read the key, because the store's time can be derived from the key's stored expiry.
+            // Request a read of the key. If the key has an expiry, its expiry time and time to live reveal the store's
+            // current time.
             neededReads.info(key);
             throw notReadYet();
         }
@@ -207,8 +211,8 @@ final class Overlay {
     }
 
     /**
-     * Checks that all the keys have been read. All missing keys are recorded before this method throws, so that they
-     * can be read together.
+     * Throws if any of the keys has not been read from the store yet. All unread keys are first recorded in
+     * {@link #neededReads()}, so that they can be read together.
      */
     void ensureRead(Collection<Bytes> keys, boolean whole) {
         CommandException notReadYet = null;
@@ -256,8 +260,8 @@ final class Overlay {
 
     /**
      * Converts an entry to a {@code VersionedValue}, which can only hold an absolute expiry time. If the entry has a
-     * relative expiry (a time to live), the result contains an estimated absolute time. The estimate does not have to
-     * use the store's clock, because {@link #original} converts it back to the time to live before it is written.
+     * relative expiry (a time to live), the result contains an estimated absolute time. An inexact estimate is never
+     * stored: if a command writes it to a key, {@link #original} first converts it back to the time to live.
      */
     private VersionedValue versioned(Entry entry) {
         Optional<Instant> expiresAt;
@@ -272,9 +276,9 @@ final class Overlay {
     }
 
     /**
-     * Returns the relative expiry (time to live) for which {@link #versioned} reported the given absolute time. This
-     * conversion is needed when a command copies an expiry from one key to another. Any other expiry is returned
-     * unchanged.
+     * If {@code expiry} is an absolute time that {@link #versioned} estimated from a time to live, returns that time to
+     * live. Otherwise returns {@code expiry}. This conversion is needed when a command copies an expiry from one key to
+     * another.
      */
     private Expiry original(Expiry expiry) {
         return expiry instanceof Expiry.At at

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 public interface Server {
 
     /**
-     * Returns the name of the node attribute that publishes the address of a node's adapter. TLS and plaintext adapters
-     * use different attributes, because a client connects to all nodes in the same way as to the first node.
+     * Returns the name of the node attribute that publishes the address of a node's Redis adapter. TLS and plaintext
+     * adapters use different attributes, because a client that reaches its first node with TLS uses TLS for all nodes,
+     * and likewise for plaintext.
      */
     default String addressAttribute() {
         return tls() ? "redis.tls-address" : "redis.address";

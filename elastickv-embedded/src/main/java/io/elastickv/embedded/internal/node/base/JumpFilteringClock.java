@@ -15,7 +15,10 @@ public final class JumpFilteringClock implements LongSupplier {
 
     private static final long CONFIRM_MILLIS = 10_000;
 
-    /** How far the wall clock may drift before its offset from the monotonic clock is recorded again. */
+    /**
+     * How far the difference between the wall clock and the monotonic clock may move away from {@code acceptedOffset}
+     * before that field is updated.
+     */
     private static final long DRIFT_MILLIS = 1_000;
 
     private final LongSupplier wallMillis;

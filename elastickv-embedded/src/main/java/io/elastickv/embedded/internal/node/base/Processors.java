@@ -7,8 +7,9 @@ import java.lang.management.ManagementFactory;
 final class Processors {
 
     /**
-     * How long a measurement is reused. The JVM reports the load since the previous query by any caller, so all nodes
-     * in a process must share their measurements.
+     * How long a measurement of the CPU load is reused. The JVM reports the load since the previous query by any
+     * caller, so one node's query would shorten the period that another node in the process measures. All nodes in a
+     * process therefore share one measurement.
      */
     private static final long SHARED_NANOS = 800_000_000;
 

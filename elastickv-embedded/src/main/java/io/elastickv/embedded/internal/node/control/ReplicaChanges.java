@@ -47,8 +47,8 @@ public final class ReplicaChanges {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
     private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
     /**
-     * The number of repair passes between checks for members without a replica. The check is infrequent because such a
-     * replica may be about to be created.
+     * Only one in this many calls of {@link #repair} looks for group members whose node has not created their replica
+     * after a split. The check is infrequent because the node may be about to create the replica on its own.
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
@@ -351,8 +351,9 @@ public final class ReplicaChanges {
                     Made made = Made.decode(answer);
                     if (made.made()) {
                         ReplicaKey key = ReplicaKey.parse(made.text());
-                        // Add the learner right away, before any other membership change. The new replica's key is
-                        // valid only for the next version of the configuration.
+                        // Add the replica as a learner right away, before any other membership change. The replica was
+                        // created for the next version of the configuration, and cannot be added if another change
+                        // takes that version.
                         onLoop(host, () -> {
                             making.remove(shard);
                             join(host, make.node(), nodeId, key);
@@ -389,8 +390,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node returned the key of an old replica, which may have been a member before and must not be added
-            // again (see ReplicaKey). The node deletes that replica after receiving the current configuration.
+            // The node answered with the id (see ReplicaKey) of an old replica instead of a new one. The old replica
+            // may have been a member before and must not be added again. The node deletes it after receiving the
+            // current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file {@value #FILE} in a node's data directory, which records the cluster version that the data may require. A
- * directory without this file has the first cluster version.
+ * The file {@value #FILE} in a node's data directory. It records the active cluster version, which a release must
+ * support to open the directory. A directory without this file has the first cluster version.
  */
 final class VersionFile {
     static final String FILE = "version";

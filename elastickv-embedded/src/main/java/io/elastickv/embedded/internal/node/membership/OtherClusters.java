@@ -31,16 +31,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Detects that this node has founded a new cluster although it belongs to an existing one. This happens when the node
- * loses its data directory and restarts before any member that remembers it.
+ * loses its data directory and restarts while none of the members that remember it is running.
  *
  * <p>The node leaves the new cluster if both of these conditions hold:
  *
  * <ul>
  *   <li>The new cluster is empty or was founded less than a minute ago.
- *   <li>The node's discovery lists a node of the old cluster, or the old cluster is serving requests again.
+ *   <li>This node's discovery (its source of peer addresses) lists a node of the old cluster, or the old cluster is
+ *       serving requests again.
  * </ul>
  *
- * <p>The second condition keeps a forgotten node of a defunct cluster from ending the new cluster.
+ * <p>Without the check of the old cluster, one node of a defunct cluster that someone forgot to stop could make this
+ * node abandon the new cluster.
  */
 public final class OtherClusters {
 
@@ -132,8 +134,9 @@ public final class OtherClusters {
 
     /**
      * Queries {@code stranger}, a node of another cluster, to find out whether this node should return to that cluster.
-     * Returns the stranger's hello if this node is a member of that cluster, and the cluster is either serving requests
-     * or listed by this node's discovery. Returns null otherwise.
+     * It should if it is a member of that cluster, and either that cluster is serving requests or {@code stranger} is
+     * among this node's discovered peer addresses. Returns the stranger's description of itself if this node should
+     * return, and null otherwise.
      *
      * <p>Nodes drop messages from members of other clusters, so the request is sent through a temporary channel that
      * belongs to no cluster. If this node has left the stranger's cluster, the stranger is notified of that.
@@ -174,8 +177,9 @@ public final class OtherClusters {
     }
 
     /**
-     * Returns whether any member of {@code other} leads a group, which proves that the group has a majority. Each
-     * responder's directory is checked, because a member of the new cluster may have taken over the address.
+     * Returns whether any member of the cluster {@code other} leads a Raft group, which proves that the group has a
+     * majority. An answer counts only if it carries the data directory id of a member of {@code other}, because a node
+     * of this node's own cluster may now use that member's address.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {

@@ -30,7 +30,10 @@ public final class ShardHost {
     /** A replica counts as caught up if at most this many committed entries are not applied yet. */
     private static final long CAUGHT_UP_ENTRIES = 1_000;
 
-    /** The number of entries in one cleanup step, which takes less than a millisecond. */
+    /**
+     * The number of key-value entries that one step of the cleanup after a split moves. A step takes less than a
+     * millisecond.
+     */
     private static final int TIDY_ENTRIES = 100;
 
     private static final long TIDY_PAUSE_NANOS = 20_000_000L;
@@ -123,8 +126,9 @@ public final class ShardHost {
      * Estimates the number of bytes that a new replica would fetch. The estimate is the size of the newest checkpoint
      * and the log after it, minus the data that splits have since moved to other shards.
      *
-     * <p>The checkpoint and the log still contain the moved data until the next checkpoint, which may be much later. If
-     * that data were counted, the shard would still appear too large and would be split again and again.
+     * <p>After a split, the checkpoint and the log still contain the data that now belongs to the other shard. They do
+     * so until the next checkpoint, which may be much later. If that data were counted, the shard would still appear
+     * too large and would be split again and again.
      */
     static long sizeBytes(ReplicaStatus status, long keys, long epoch) {
         if (status.checkpoints().isEmpty()) {
@@ -138,7 +142,7 @@ public final class ShardHost {
         return (long) (left * (newest.bytes() + status.bytesSinceCheckpoint()));
     }
 
-    /** Returns the split origin of the shard, which describes how its log began. */
+    /** Returns how the shard's log began: the parent shard, if any, and the initial slots, epoch and members. */
     public SplitOrigin origin() {
         return origin;
     }
@@ -167,8 +171,9 @@ public final class ShardHost {
     }
 
     /**
-     * Records that the settings of catalog revision {@code revision} are being applied to this replica. Returns whether
-     * the revision is newer than all revisions recorded before. Must be called on the control thread.
+     * Records that this replica is being given the settings from revision {@code revision} of the catalog (the
+     * cluster's metadata). Returns whether the revision is newer than all revisions recorded before. Must be called on
+     * the control thread.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;
@@ -194,8 +199,9 @@ public final class ShardHost {
     }
 
     /**
-     * Starts the background cleanup that moves the entries which a split left in storage shared by two shards. The
-     * cleanup runs whenever the replica has no log entries to apply. Must be called on the event loop.
+     * Starts the background cleanup after a split. A split leaves some storage shared by the two resulting shards, and
+     * the cleanup moves the key-value entries out of that storage. It runs whenever the replica has no log entries to
+     * apply. Must be called on the event loop.
      */
     void startCleanup() {
         tidying = true;
@@ -218,8 +224,8 @@ public final class ShardHost {
         long applied = stateMachine.appliedIndex();
         boolean idle = applied == appliedAtLastTick;
         appliedAtLastTick = applied;
-        // If this cleanup step throws, no further step is scheduled. The next command then hits the same error while it
-        // is applied, which marks the replica as failed.
+        // If this call throws, no further cleanup step is scheduled. The error is not lost: applying a command also
+        // moves entries, so the next command hits the same error, which marks the replica as failed.
         boolean more = stateMachine.moveSplitEntries(idle ? TIDY_ENTRIES : 0);
         long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
         loop().tickAt(this::tidyUp, nowNanos + pause);

@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The driver's volatile state for an operation's current step: its progress, and whether an unanswered request may
- * still take effect. Used by one thread at a time.
+ * What the placement driver keeps in memory about the current step of an operation such as a split: the step's
+ * progress, and whether an unanswered request may still take effect. Used by one thread at a time.
  */
 final class Attempt {
 

@@ -63,8 +63,9 @@ final class ZoneRule {
     }
 
     /**
-     * Returns the node whose replica should leave the zone with the most replicas, or {@link NodeTable#UNKNOWN} if
-     * there is none. Followers are preferred to the leader, and then more heavily loaded nodes.
+     * Returns the node that should give up its replica of the shard, chosen from the zone with the most replicas.
+     * Within that zone, a follower is chosen before the leader, and a more heavily loaded node before a less loaded
+     * one. Returns {@link NodeTable#UNKNOWN} if no zone has two replicas or a replica's node is unknown.
      */
     private int crowded(int shard) {
         int best = NodeTable.UNKNOWN;

@@ -166,8 +166,8 @@ final class SegmentFiles {
                     writeZeros(file, allocated, target);
                     allocated = Math.max(allocated, target);
                 }
-                // Make the header durable before the rename, and the rename before any frame. The existence of a frame
-                // then proves that both steps have completed.
+                // Sync the header before renaming the file, and sync the rename before any frame is written. A frame in
+                // the file then proves that the header and the new name are durable.
                 file.force(true);
                 files.move(temporary, path);
                 files.forceDirectory(options.directory());
@@ -231,7 +231,10 @@ final class SegmentFiles {
         updateBytes();
     }
 
-    /** Deletes the spare files that exceed the limit, which may have been higher in an earlier run. */
+    /**
+     * Deletes the spare files that exceed the configured maximum number. Such files can exist if the maximum was higher
+     * in an earlier run.
+     */
     void trimSpares() throws IOException {
         while (spares.size() > options.maxSpareSegments()) {
             files.delete(spares.removeLast());
