@@ -21,8 +21,10 @@ final class SourcesTest {
 
     private static List<Path> sources(String folder) throws IOException {
         List<Path> found = new ArrayList<>();
-        try (Stream<Path> modules = Stream.concat(Files.list(Path.of("..")), Files.list(Path.of("../integrations")))) {
-            for (Path root : modules.map(module -> module.resolve(folder))
+        try (Stream<Path> top = Files.list(Path.of(".."));
+                Stream<Path> integrations = Files.list(Path.of("../integrations"))) {
+            for (Path root : Stream.concat(top, integrations)
+                    .map(module -> module.resolve(folder))
                     .filter(Files::isDirectory)
                     .toList()) {
                 try (Stream<Path> files = Files.walk(root)) {
