@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Compares two loads by running them alternately, so that other activity on the machine affects both equally. */
+/** Compares two workloads by running them alternately, so that other activity on the machine affects both equally. */
 final class Turns {
     private final Duration warmup;
     private final Duration window;
@@ -20,7 +20,10 @@ final class Turns {
         this.rounds = rounds;
     }
 
-    /** Measures both loads and prints the median of each rate and the median of their ratio. */
+    /**
+     * Runs the workloads {@code measured} and {@code baseline} once per round. Prints the median operations per second
+     * of each workload, and the median of the per-round ratios between the two.
+     */
     void compare(String what, Supplier<ClosedLoop> measured, Supplier<ClosedLoop> baseline)
             throws InterruptedException {
         rate(measured, warmup);

@@ -205,10 +205,12 @@ public interface DistributedMap<K, V> {
     /**
      * Atomically replaces the value of a key with the result of a function.
      *
-     * <p>The function runs in this process. If another operation changes the entry in the meantime, the function runs
-     * again, so it must not have side effects. Only one of the function's results is stored, and that result is stored
-     * only once. After such a conflict, the computations that this node runs on the key are queued, so that they do not
-     * conflict with each other.
+     * <p>The function runs in this process. If another operation changes the entry before the function's result is
+     * stored, the function runs again, so it must not have side effects. Only one of the function's results is stored,
+     * and that result is stored only once.
+     *
+     * <p>Once a concurrent change has forced a retry, this node runs its computations on that key one at a time, so
+     * that they do not force each other to retry.
      *
      * @param key the key to update
      * @param function receives the key and the current value, which is null if there is no entry; returns the new

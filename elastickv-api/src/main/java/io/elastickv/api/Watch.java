@@ -107,8 +107,8 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
     }
 
     /**
-     * Returns the cursor after the latest change, and makes the cluster record the following changes. Blocks until the
-     * watch is registered.
+     * Returns a cursor that points just after the latest change. Also registers the watch in the cluster, so that the
+     * cluster records all later changes to the watched keys. Blocks until the registration is complete.
      *
      * @return a cursor for {@link #from}
      * @throws ElastickvException if the watch cannot be registered within the request timeout

@@ -43,8 +43,8 @@ final class Recorder {
     }
 
     /**
-     * Waits until the current one-second interval ends and records a sample. {@code before} holds the load's counts at
-     * the start of the interval.
+     * Waits until the current one-second interval ends and records a sample. {@code before} holds the counters of the
+     * load generator {@code storm} as they were at the start of the interval.
      */
     void second(Storm storm, Storm.Counts before) throws InterruptedException {
         nextNanos = Math.max(nextNanos + 1_000_000_000L, System.nanoTime() + 1_000_000L);

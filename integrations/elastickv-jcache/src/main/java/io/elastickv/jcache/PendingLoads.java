@@ -33,16 +33,16 @@ import org.slf4j.LoggerFactory;
  * The load stores the loaded value only if the marker still holds that token. Every other write or removal of the cache
  * entry deletes the marker and thereby cancels the load.
  *
- * <p>Concurrent loads of a key share the token, so they do not cancel each other. One of those loads owns the marker
- * and deletes the marker when it finishes.
+ * <p>Concurrent loads of a key share one marker and the token in that marker, so they do not cancel each other. Only
+ * one of those loads, the owner, deletes the marker when it finishes.
  */
 final class PendingLoads {
     private static final Logger LOG = LoggerFactory.getLogger(PendingLoads.class);
 
     /**
-     * The options for writing the marker of a load in progress. A marker expires after one hour, so a node that crashes
-     * during a load does not leave the marker behind forever. If a load takes longer than that, its value is not
-     * cached.
+     * The options for writing a marker, which is a key that records that a cache entry is being loaded. A marker
+     * expires after one hour, so a node that crashes during a load does not leave the marker behind forever. If a load
+     * takes longer than that, its value is not cached.
      */
     private static final PutOptions MARKER = PutOptions.defaults().expireAfter(Duration.ofHours(1));
 
@@ -75,12 +75,12 @@ final class PendingLoads {
     }
 
     /**
-     * Registers a load of a key by writing the key's marker, or by sharing the marker of a load that is already in
-     * progress.
+     * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
+     * key has already written the marker, the two loads share it.
      *
-     * <p>If {@code replaces} is true, the load is meant to overwrite an existing entry, and it becomes the owner of a
-     * shared marker. Otherwise, an earlier load, which may have read older data, would delete the marker when it ends
-     * and thereby cancel this load.
+     * <p>Only the load that owns a marker deletes it, and the deletion cancels the other loads of the key. If
+     * {@code replaces} is true, this load is meant to overwrite an existing entry, and takes over the ownership.
+     * Without that takeover, an earlier load that may have read older data could finish first and cancel this load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -103,8 +103,9 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // A node whose memory is full rejects the marker, but reads and entry processors that remove entries must
-            // still work. Continue with an empty token, which matches no marker, so the loaded value is not cached.
+            // A node whose memory is full refuses to store the marker. Reads must still work on such a node, and so
+            // must entry processors that remove entries. Continue without a marker, which means that the loaded value
+            // is not cached. The empty token matches no stored marker.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);
@@ -125,7 +126,7 @@ final class PendingLoads {
             this.refusal = refusal;
         }
 
-        /** Throws if the store rejected this load's marker because the node was overloaded. */
+        /** Throws if this load could not be registered, because an overloaded node refused to store its marker key. */
         void checkRegistered() {
             if (refusal != null) {
                 throw new CacheException(refusal);

@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers cache events to one listener. If the listener is synchronous, the writes made through its own cache instance
- * are delivered directly on the writing thread. All other events come from a watch on the cache's map.
+ * Delivers cache events to one listener. If the listener is synchronous, and a write goes through the cache instance
+ * with which the listener is registered, the writing thread calls the listener directly. All other events come from a
+ * watch on the cache's map.
  */
 final class Subscription<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -185,9 +186,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // After a reset, the watch delivers the cache's current contents, which are normally not events. The exception
-        // is a listener that was registered while the cluster was unavailable. This cache instance may then write
-        // entries before the watch starts. Those writes arrive as part of the contents and must still be delivered.
+        // After a RESET, the watch delivers the cache's current entries, which are normally not passed to the listener.
+        // But if the listener was registered while the cluster was unavailable, this cache instance may have written
+        // entries before the watch started. The watch reports those writes only among the current entries, so pass on
+        // the entries that this cache instance wrote.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -27,9 +27,11 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
     private static final long MAX_BYTES = 2 << 20;
 
     /**
-     * Copies the entries with the given prefix and the shard's transaction records. Must be called on the apply thread.
-     * Returns empty if there is too much to copy. Also returns empty if the prefix does not belong to a map, because
-     * only the keys of maps can be found through an index.
+     * Copies the shard's transaction records and the entries whose keys start with {@code prefix}. Must be called on
+     * the thread that applies the shard's log.
+     *
+     * <p>Returns empty if there is too much to copy. Also returns empty if the prefix does not belong to a map, because
+     * this method relies on the shard's index of map keys.
      */
     public static Optional<CapturedState> of(ShardStateMachine machine, byte[] prefix) {
         if (!ReservedKeys.isOfMap(prefix)) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A thread that runs several replica groups and routes their requests. Each iteration first runs the queued tasks. It
  * then collects the log writes and messages that the groups have produced, and submits all writes as one batch and all
- * messages as another. The size of these batches determines the CPU time per operation.
+ * messages as another. The larger these batches are, the less CPU time each operation takes.
  *
  * <p>Code on the event loop must not block. The only exception is that the event loop syncs the log itself when the
  * disk is fast; see {@link NodeLog#commitHere}. {@link #execute} may be called from any thread. Unless documented
@@ -199,8 +199,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Returns the wall-clock time that was cached after this iteration's tasks. Ticks and group processing use this
-     * value.
+     * Returns the wall-clock time as it was read in this iteration, right after the queued tasks ran. The tickers and
+     * replica groups that run later in the iteration use this cached value.
      */
     long nowMillis() {
         return nowMillis;
@@ -231,8 +231,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Schedules {@code group} to be processed at the end of this iteration, when the group produces its log writes and
-     * messages.
+     * Schedules {@code group} to be processed at the end of this iteration. Processing a group collects its pending log
+     * writes and messages.
      */
     void markDirty(ReplicaGroup group) {
         if (!group.dirty) {

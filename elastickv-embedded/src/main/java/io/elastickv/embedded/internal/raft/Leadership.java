@@ -92,8 +92,8 @@ public final class Leadership {
 
     /**
      * Campaigns immediately, and retries until the group has a leader. The preferred leader of a newly formed group
-     * calls this method. The retries are needed because the other replicas may not have started yet, and the pre-vote
-     * prevents them from disrupting the group.
+     * calls this method. Retries are needed because the other replicas may not have started yet. A retry cannot disrupt
+     * the group, because each campaign begins with a pre-vote.
      */
     public void campaign() {
         if (group.serves()) {
@@ -104,8 +104,10 @@ public final class Leadership {
     /**
      * Makes this replica the leader of a group that a shard split has just created, without an election. The split
      * assigns the new group's first term to one replica. If the term was assigned to another replica, this replica
-     * campaigns as in {@link #campaignAfterSplit()}. This method may be called only in the process that appended the
-     * split entry as the leader of the parent shard, and therefore not after a restart.
+     * campaigns as in {@link #campaignAfterSplit()}.
+     *
+     * <p>Only the process that led the parent shard and appended the split entry to its log may call this method. A
+     * node that has restarted since then must not call it.
      */
     public void leadAfterSplit() {
         if (!group.serves()) {
@@ -130,9 +132,9 @@ public final class Leadership {
     }
 
     /**
-     * Campaigns like {@link #campaign()}, but with shorter retry delays. The intended leader of a group that a split
-     * has just created calls this method, because requests are waiting and the other replicas are created at about the
-     * same time.
+     * Campaigns like {@link #campaign()}, but with shorter retry delays. After a shard split, the replica that is meant
+     * to lead the new group calls this method. Short delays suit this case, because requests are already waiting for a
+     * leader, and the group's other replicas are created at about the same time as this one.
      */
     public void campaignAfterSplit() {
         if (group.serves()) {

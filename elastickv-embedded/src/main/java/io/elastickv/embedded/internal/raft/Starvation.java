@@ -5,13 +5,18 @@ import java.util.function.LongSupplier;
 
 /**
  * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
- * spends much more time waiting for a CPU than running. It should therefore write to the log itself. Handing the write
- * to the log's writer thread would gain nothing, and waking that thread would consume scarce CPU time. Only the event
- * loop's thread may use this class.
+ * spends much more time waiting for a CPU than running.
+ *
+ * <p>A starved event loop should write to the log itself instead of handing the write to the log's writer thread. That
+ * thread would have to wait for a CPU too, and waking it would consume scarce CPU time. Only the event loop's thread
+ * may use this class.
  */
 final class Starvation {
 
-    /** The length of a measurement window, which is two periods of a typical CPU quota. */
+    /**
+     * The time over which the event loop's CPU use is measured. A container's CPU quota is typically granted per 100
+     * ms, and the window covers two such periods.
+     */
     private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** An event loop is starved if its time spent waiting for a CPU exceeds its CPU time by this factor. */

@@ -76,8 +76,9 @@ public final class StateLoad implements AutoCloseable {
     }
 
     /**
-     * Returns the loader for a file. The slots that the shard owns and the slots that it has handed to another shard
-     * are in separate stores. Each file holds one bucket of one store, so a single loader handles the whole file.
+     * Returns the loader for a file. A checkpoint can hold data both for slots that the shard owns and for slots that
+     * it has handed to another shard. These two kinds of data go into different stores, each with its own loader. No
+     * file mixes the two kinds, so one loader handles the whole file.
      */
     private StoreLoader loaderOf(CheckpointFile file) {
         GivenSlots away = manifest.given();

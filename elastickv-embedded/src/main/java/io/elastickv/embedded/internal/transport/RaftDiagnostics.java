@@ -142,7 +142,8 @@ public final class RaftDiagnostics implements AutoCloseable {
             Map<String, String> answer = new TreeMap<>();
             for (String request : requests) {
                 if (request.equals("member-addrs")) {
-                    // The probe tool sends this request first, and then sends the actual request to each address.
+                    // JGroups' probe tool first asks for the members' addresses, and then sends the user's query to
+                    // each address in the answer.
                     answer.put(request, address);
                 } else if (request.equals(REQUEST) || request.startsWith(REQUEST + ".")) {
                     String[] names = attributes(request);

@@ -13,8 +13,9 @@ import javax.management.ReflectionException;
 import org.jgroups.jmx.ResourceDMBean;
 
 /**
- * Exposes the attributes of a {@link ShardRaft} that are meaningful in Elastickv. The MBean is read-only, because the
- * settings and operations of jgroups-raft's protocol would have no effect. Thread-safe.
+ * Exposes the attributes of a {@link ShardRaft} that are meaningful in Elastickv. {@code ShardRaft} inherits settings
+ * and operations from the jgroups-raft library, but takes no part in consensus, so they would have no effect. The MBean
+ * is therefore read-only. Thread-safe.
  */
 final class RaftMBean implements DynamicMBean {
 

@@ -12,8 +12,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fast connections ({@link Wire}) of one event loop. An idle loop waits on this class's selector, and the loop
- * reads the received frames at the beginning of each iteration.
+ * The sockets that one event loop reads and writes directly, called fast connections ({@link Wire}). While the event
+ * loop is idle, it waits on this class's selector. At the beginning of each iteration, the event loop reads the data
+ * that has arrived.
  *
  * <p>Except for {@link #wakeup}, the methods must be called on the event loop's thread.
  */
@@ -56,8 +57,8 @@ public final class WireLoop implements AutoCloseable {
     }
 
     /**
-     * Sets the executor that runs tasks on the event loop, and enables fast connections for this loop. The executor
-     * must reject tasks once the loop has stopped.
+     * Sets the executor that runs tasks on the event loop, and lets the loop take on fast connections (sockets that the
+     * loop reads and writes directly). The executor must reject tasks once the loop has stopped.
      */
     public void runBy(Executor loop) {
         executor = loop;
@@ -113,8 +114,8 @@ public final class WireLoop implements AutoCloseable {
     }
 
     /**
-     * Closes the connections that this event loop reads and writes, when the loop stops. Small messages to those peers
-     * then travel over the JGroups connections again.
+     * Closes the connections that this event loop reads and writes. Called when the loop stops. The small messages that
+     * used these connections then travel over the connections that JGroups maintains to the same peers.
      */
     @Override
     public void close() {

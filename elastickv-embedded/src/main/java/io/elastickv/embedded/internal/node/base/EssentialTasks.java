@@ -7,9 +7,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * The periodic tasks that must continue while the control thread is blocked. The control thread writes files, and needs
- * locks that other threads hold while they write files, so a shortage of file descriptors can block it indefinitely.
- * During such a shortage, a second thread also runs these tasks. Thread-safe.
+ * The periodic tasks that must continue even if the node's control thread, which normally runs them, is blocked.
+ *
+ * <p>When the process runs out of file descriptors, writing a file can block indefinitely. The control thread can then
+ * be stuck in its own write, or wait for a lock that another writing thread holds. During such a shortage, a second
+ * thread also runs these tasks. Thread-safe.
  */
 final class EssentialTasks {
 
@@ -17,7 +19,8 @@ final class EssentialTasks {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * Adds a task for the second thread, and returns a wrapper of the task for the control thread to run. The wrapper
+     * Adds a task that a second thread runs every {@code millis} milliseconds while the node's control thread may be
+     * blocked. Returns a wrapper of the task, which the control thread must run instead of the task itself. The wrapper
      * holds a lock, so the two threads never run the task at the same time.
      */
     Runnable add(long millis, Runnable task) {

@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * reserve the memory that the replica will need (its footprint). A reservation shrinks as the data arrives, and ends
  * when the replica is complete or gone. Thread-safe.
  *
- * <p>The node decides from its current memory use. The check therefore also protects against replicas that the
- * placement planner did not choose, or chose based on outdated reports.
+ * <p>The node that is to receive a replica grants or refuses the reservation based on its current memory use. This
+ * protects the node even if the placement planner worked from outdated memory reports, or was not involved in placing
+ * the replica.
  *
  * <pre>
  * reserve: shard i32 | restores u8 | footprint as in {@link MemoryReport}
@@ -83,7 +84,10 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         this.footprints = new ReplicaFootprints(requestCheckpoint);
     }
 
-    /** Starts answering requests. They run on {@code executor}, because measuring the process reads a file. */
+    /**
+     * Starts answering requests to reserve memory. The requests are handled on {@code executor}, because measuring the
+     * memory use of the process reads a file.
+     */
     public void register(NodeRpc rpc, Executor executor) {
         rpc.register(RpcMethods.RESERVE_MEMORY, (from, payload, responder) -> {
             Request request = ByteReader.decodeNext(
@@ -101,7 +105,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     public void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome) {
         int shard = leader.group().groupId();
         if (shard == Catalog.GROUP) {
-            // A catalog replica needs no reservation. It is tiny, and all other repairs depend on it.
+            // A replica of the catalog (the Raft group for cluster metadata) needs no reservation. The catalog is tiny,
+            // and no lost replica of a shard can be replaced without it.
             outcome.accept(Answer.DONE);
             return;
         }
@@ -116,8 +121,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
             @Override
             public void failure(RpcFailure failure) {
-                // A node of an earlier release does not support reservations and accepts any replica, so a request that
-                // could not be sent counts as granted.
+                // A node of an earlier release accepts any replica and has no handler for this request. A missing
+                // handler is reported as NOT_SENT, so that failure counts as a granted reservation.
                 outcome.accept(
                         failure == RpcFailure.NOT_SENT
                                 ? Answer.DONE
@@ -147,7 +152,10 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         return null;
     }
 
-    /** Samples the replicas and returns the node's report. To be called about once a second. */
+    /**
+     * Measures this node's free memory and the sizes of its replicas, and returns them as a report. Should be called
+     * about once a second.
+     */
     public synchronized MemoryReport report() {
         MemoryRoom left = unreserved();
         Map<Integer, Footprint> complete = new HashMap<>();

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of removed replicas: first their log entries, then their checkpoints. The removal is already
- * recorded in the replica list at that point, so the next startup completes a deletion that a crash interrupted.
- * Thread-safe.
+ * Deletes the data of removed replicas: first their log entries, then their checkpoints. Before the deletion starts,
+ * the removal has already been recorded in the node's persistent list of replicas. If a crash interrupts the deletion,
+ * the next startup finds that record and completes the deletion. Thread-safe.
  */
 final class ReplicaRemoval {
 
@@ -37,7 +37,10 @@ final class ReplicaRemoval {
     /** The shards in {@link #beingRemoved} whose checkpoints could not be deleted. */
     private final Set<Integer> left = ConcurrentHashMap.newKeySet();
 
-    /** Creates an instance. {@code freeing} runs the tasks that free a replica, which may have to wait for readers. */
+    /**
+     * Creates an instance. {@code freeing} runs the tasks that release a removed replica's memory and delete its
+     * checkpoints. These tasks may block until other threads have finished reading the replica's data.
+     */
     ReplicaRemoval(String self, NodeLog log, ShardFactory factory, Executor freeing) {
         this.self = self;
         this.log = log;
@@ -70,7 +73,9 @@ final class ReplicaRemoval {
                 }
                 ends.add(end);
             }
-            begin(shard); // Marking the shard prevents a new replica on top of files that could not be deleted.
+            // Mark the shard as being removed. If its old files cannot be deleted, the mark stays and prevents
+            // the creation of a new replica on top of those files.
+            begin(shard);
             deleteCheckpoints(shard);
         }
         try {
@@ -85,7 +90,10 @@ final class ReplicaRemoval {
         }
     }
 
-    /** Removes the group from the log, after all batches that this thread has already submitted. */
+    /**
+     * Removes the shard's Raft group from the node's shared write-ahead log. The removal is written after all log
+     * writes that this thread has already submitted.
+     */
     private CompletableFuture<Boolean> end(int shard) {
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         LogBatch batch = new LogBatch(new LogBatch.Completion() {
@@ -109,7 +117,10 @@ final class ReplicaRemoval {
         beingRemoved.add(shard);
     }
 
-    /** Ends the removal of a replica that was only registered and has no data. */
+    /**
+     * Marks the removal of a replica as finished without deleting anything. Used for a replica that was registered on
+     * this node but has no data.
+     */
     void nothingLeft(int shard) {
         beingRemoved.remove(shard);
     }
@@ -120,7 +131,8 @@ final class ReplicaRemoval {
      * @param close frees the replica's memory
      */
     void delete(int shard, Runnable close) {
-        // The log writes the batches of one event loop in order, so the removal follows the group's last batch.
+        // The log writes the batches of one event loop in the order of their submission. This code runs on the group's
+        // event loop, so the removal record is written after the group's last log write.
         CompletableFuture<Boolean> unused = end(shard).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.routing.Claim;
 import java.util.List;
 
 /**
- * Is notified when slots of a local replica change their owner, so that the router knows the new owner before the old
- * owner rejects a request.
+ * Is notified when a replica on this node gains slots or gives them to another shard. The notification lets the node's
+ * request router learn which shard now owns the slots before the previous shard rejects a request for them.
  */
 public interface SplitListener {
 
@@ -31,7 +31,8 @@ public interface SplitListener {
     }
 
     /**
-     * Called on the parent's event loop while a split is being applied. Must not block or throw.
+     * Called while a shard split is being applied, on the event loop of the shard that is being split. Must not block
+     * or throw.
      *
      * @param child the shard that was split off, whose local replica starts shortly
      * @param parent the parent shard with its remaining slots

@@ -41,7 +41,9 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
         return byShard.getOrDefault(shard, ShardLoad.NONE);
     }
 
-    /** Returns whether the node has reported recently. Also returns true if there is no report from any node. */
+    /**
+     * Returns whether the node has sent a load report recently. If no node has sent one, returns true for every node.
+     */
     boolean hasReported(String node) {
         return useByNode.isEmpty() || useByNode.containsKey(node);
     }

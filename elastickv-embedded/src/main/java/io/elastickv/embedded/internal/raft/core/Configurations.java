@@ -79,7 +79,10 @@ final class Configurations {
         inLog.removeIf(at -> at.index <= index);
     }
 
-    /** Records that a snapshot has replaced the log up to {@code index}, or the whole log if no suffix is kept. */
+    /**
+     * Records that a snapshot has replaced the log up to {@code index}. If {@code suffixKept} is false, the entries
+     * after {@code index} have been discarded too.
+     */
     void install(long index, Configuration configuration, boolean suffixKept) {
         // A snapshot has an empty configuration only if its creator had seen no membership change since the group
         // began. In that case the configuration that this member already knows for the start of its log is still

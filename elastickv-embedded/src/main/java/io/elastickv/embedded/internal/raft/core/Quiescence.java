@@ -51,8 +51,8 @@ final class Quiescence {
     }
 
     /**
-     * Returns whether the leader may make the group quiescent. The group must have been unused for an election timeout,
-     * and every member must have the whole log.
+     * Returns whether the leader may make the group quiescent, that is, suspend its heartbeats and election timers. The
+     * group must have been unused for an election timeout, and every member must have the whole log.
      */
     boolean mayBegin() {
         return allowed
@@ -100,17 +100,17 @@ final class Quiescence {
     }
 
     /**
-     * Makes another member of a quiescent group resume its heartbeats or its election timer. This member sends an
-     * append response that acknowledges no entries for that purpose. The term in the response also makes a stale leader
-     * step down.
+     * Makes another member of an idle group resume its suspended heartbeats or election timer, by sending it an append
+     * response that acknowledges no entries. If the recipient is a leader of an older term, the term in the response
+     * also makes it step down.
      */
     void wake(String member) {
         s.out.send(member, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
     }
 
     /**
-     * Records that the group is in use and ends any quiescence. After a quiescence, the followers' response timeouts
-     * are measured from the current time.
+     * Records that the group is in use. If the group was quiescent (its heartbeats and election timers were suspended),
+     * the quiescence ends, and the leader's wait for responses from its followers starts now.
      *
      * @return whether the group was quiescent
      */

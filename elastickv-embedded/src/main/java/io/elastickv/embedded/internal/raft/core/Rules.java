@@ -36,9 +36,11 @@ class Rules {
 
     /**
      * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
-     * is allowed if the leader and this follower together form a majority. The follower was in the leader's term when
-     * it sent the request, and the leader is still in that term when it responds. Both events happen after the reads
-     * began, so this majority has already confirmed the leadership for these reads.
+     * is allowed if the leader and this follower together form a majority.
+     *
+     * <p>The request serves reads that began before the follower sent it. The follower confirms the leadership by
+     * sending the request in the leader's term, and the leader confirms it by responding in the same term. A majority
+     * has thus confirmed the leadership after the reads began, as ReadIndex requires.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
@@ -50,8 +52,8 @@ class Rules {
     }
 
     /**
-     * Returns the part of a requested leader lease that the leader may use. The margin allows for followers whose
-     * clocks run faster than the leader's clock.
+     * Returns how long the leader may rely on a leader lease that it requested for {@code askedNanos}. The result is a
+     * tenth shorter, because the lease expires early on a follower whose clock runs faster than the leader's.
      */
     long usableLease(long askedNanos) {
         return askedNanos - askedNanos / 10;
@@ -125,7 +127,8 @@ class Rules {
 
     /**
      * Returns whether the leader uses a separate timer to remind a follower that it needs a snapshot. The heartbeat
-     * timer is not sufficient, because the messages for a steady stream of reads keep restarting that timer.
+     * timer is not sufficient: the messages that the leader sends to confirm reads restart the heartbeat timer, so it
+     * may never fire while reads keep arriving.
      */
     boolean repeatsSnapshotNoticeUnderLoad() {
         return true;
@@ -139,14 +142,17 @@ class Rules {
     }
 
     /**
-     * Returns the index up to which the log on disk matches the core's view of the log. Beyond that index, the disk may
-     * still hold a deposed leader's entries while the committed entries are being written.
+     * Returns the index up to which committed entries may be read from the log on disk. Beyond that index, the disk may
+     * still hold a deposed leader's entries, because the entries that overwrite them are still being written.
      */
     long readable(long durableIndex, long lastIndex) {
         return durableIndex;
     }
 
-    /** Returns whether the log entries after a snapshot's last entry are kept (Ongaro, figure 5.3). */
+    /**
+     * Returns whether a member that installs a snapshot keeps the log entries that follow the snapshot. It keeps them
+     * only if its log has an entry with the index and term of the snapshot's last entry (Ongaro, figure 5.3).
+     */
     boolean keepsSuffix(boolean entryMatches) {
         return entryMatches;
     }

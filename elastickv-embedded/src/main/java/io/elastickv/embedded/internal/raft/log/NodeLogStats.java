@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.raft.log;
 
 /**
- * Counters that have only increased since the log was opened. The ratio {@code records / frames} shows how effective
- * group commit is.
+ * Cumulative counters of the write-ahead log since it was opened. The ratio {@code records / frames} is the average
+ * number of records per write, and shows how effective group commit is.
  *
  * @param fsyncs the number of syncs, including those that prepare new segments
  * @param frames the number of group commits; each takes one write and, with {@link Durability#FSYNC}, one sync
