@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Sends 90% of the operations, which are mostly reads, to one key. Splitting the shard would not help, so the cluster
- * should instead respond with hot-key relief, which spreads the key's reads across the replicas.
+ * Sends 90% of the operations, which are mostly reads, to one key. Splitting the key's shard would not help. The
+ * cluster is expected to spread the key's reads across the shard's replicas instead (hot-key relief).
  */
 final class HotKeyRun {
 

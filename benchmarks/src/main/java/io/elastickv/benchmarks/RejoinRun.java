@@ -89,7 +89,8 @@ record RejoinRun(int entries, int valueBytes, int outstanding, Duration window) 
 
     /**
      * Waits until the restarted node has a replica of every shard again and each replica has caught up. Writes continue
-     * in the meantime, so a replica counts as caught up if it lags by at most twice the number of puts in flight.
+     * in the meantime, so some lag always remains. A replica counts as caught up if its lag in log entries is at most
+     * twice the number of puts in flight.
      */
     private void awaitReplicas(BenchmarkCluster cluster, AtomicReference<String> refused)
             throws InterruptedException, TimeoutException {

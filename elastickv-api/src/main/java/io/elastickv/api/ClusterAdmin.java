@@ -152,10 +152,9 @@ public interface ClusterAdmin {
      * <p>Instead of calling this method, you can restore a backup or recover a lost node's data directory. After this
      * method has been called, a recovered data directory cannot be used.
      *
-     * <p>If a lost node returns with its old data, the node is rejected as soon as it contacts a node that knows that
-     * this method was called, and must be restarted with an empty directory. However, two lost nodes that reach only
-     * each other could still serve their old data. Make sure that the lost nodes do not start with their old
-     * directories.
+     * <p>Make sure that the lost nodes do not start with their old data directories. A node that does is rejected as
+     * soon as it contacts a node that knows about the forced recovery, and must then be restarted with an empty
+     * directory. However, two lost nodes that reach only each other are not rejected and could serve their old data.
      *
      * <p>If the timeout expires after the recovery has started, the recovery continues. Call this method again to keep
      * waiting.

@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 
 /**
  * Detects configuration placeholders that were not replaced by a value. Spring, Kubernetes and other tools keep the
- * literal text when a variable is undefined, and that text would be an easily guessed secret.
+ * literal text when a variable is undefined, and a password or other secret that consists of that text would be easy to
+ * guess.
  *
  * <p>A generated password can contain text such as <code>${x}</code> by chance. To avoid rejecting such a password,
  * text in placeholder syntax counts as a placeholder in only two cases: the name inside it looks like an ordinary word,
@@ -23,7 +24,8 @@ public final class Placeholders {
 
     private static final Pattern PLACEHOLDER = Pattern.compile(String.join(
             "|",
-            // ${NAME}, ${NAME:default} and ${{ name }}: Spring, Maven, shells and CI systems. #{name}: Spring.
+            // Matches ${NAME}, ${NAME:default} and ${{ name }} (Spring, Maven, shells, CI systems) and #{name}
+            // (Spring).
             "[$#]\\{\\s*@?" + NAME + "\\s*([:/@|?\\[(][^}]*)?}",
             // ${NAME without the closing brace.
             "^\\$\\{" + NAME + "$",
@@ -41,8 +43,8 @@ public final class Placeholders {
     private static final Pattern WORD = Pattern.compile("\\W+([A-Z][A-Z_]{4}|[A-Za-z][a-z._-]{4})");
 
     /**
-     * Matches text without unusual special characters. A closing brace is allowed, because removing a nested
-     * placeholder from a value leaves its outer closing brace behind.
+     * Matches text that consists only of letters, digits, white space and a few common punctuation marks. A closing
+     * brace is allowed too, because removing a nested placeholder from a value leaves its outer closing brace behind.
      */
     private static final Pattern PLAIN_TEXT = Pattern.compile("[\\w\\s.:/@+=}-]*");
 

@@ -147,8 +147,8 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The session has expired or never existed. This entry was not applied, but an earlier entry with the same sequence
-     * number may have been.
+     * The client session has expired or never existed. The command in this log entry was not applied, but an earlier
+     * attempt of the same command may have been.
      */
     record SessionUnknown() implements CommandResult {
         @Override
@@ -158,8 +158,8 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The result for this sequence number has been discarded. This entry was not applied, but an earlier entry with the
-     * same sequence number may have been.
+     * The client session no longer stores the result for the command's sequence number. The command in this log entry
+     * was not applied, but an earlier attempt of the same command may have been.
      */
     record OutcomeForgotten() implements CommandResult {
         @Override
@@ -169,7 +169,7 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The shard does not own the slot of at least one key. Nothing was changed.
+     * At least one of the command's keys belongs to a slot that the shard does not own. Nothing was changed.
      *
      * @param epoch the version of the shard's slot assignment, which the caller can compare with the epoch in its
      *     routes
@@ -273,9 +273,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The decision on a transaction, as recorded in the slot that decides the transaction (its primary slot). Both
-     * flags are false if the transaction is undecided. {@code millis} is that slot's log time when the decision was
-     * looked up.
+     * Whether a transaction has committed or aborted. Both flags are false if the transaction is undecided. Each
+     * transaction's decision is stored in one slot. {@code millis} is the time of the lookup according to the
+     * timestamps in the log of the shard that owns this slot.
      */
     record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
 
@@ -307,7 +307,10 @@ public sealed interface CommandResult extends Encodable {
         }
     }
 
-    /** The command took effect for all slots from the slot that the command names to {@code lastSlot}. */
+    /**
+     * The command took effect for a range of slots. The range starts at the slot given in the command and ends at
+     * {@code lastSlot}.
+     */
     record Covered(int lastSlot) implements CommandResult {
         @Override
         public int type() {

@@ -11,9 +11,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * A random sample of the ages of a map's entries, from which eviction derives the age limit for the whole map. The
- * sample holds at most 16,384 ages, so its memory use does not grow with the map. For a map of up to that size, the
- * sample includes every entry. Not thread-safe.
+ * A random sample of the ages of a map's entries. Eviction uses the sample to estimate how old an entry must be in
+ * order to be evicted. The sample holds at most 16,384 ages, so its memory use does not grow with the map. If the map
+ * has no more entries than that, the sample includes every entry. Not thread-safe.
  */
 final class AgeSample {
     private static final int CAPACITY = 16_384;
@@ -49,9 +49,10 @@ final class AgeSample {
     }
 
     /**
-     * Returns a predicate that accepts approximately the {@code count} oldest entries. Writes on different shards can
-     * be ordered only by the time intervals of the {@link WriteTimeline}. If only some of the writes in an interval are
-     * needed, the same fraction is therefore taken from each shard.
+     * Returns a predicate that accepts approximately the {@code count} oldest entries. For writes on different shards,
+     * the order is known only if they fall into different time intervals of the {@link WriteTimeline}. If {@code count}
+     * covers only part of an interval, the predicate accepts the same fraction of each shard's writes in that interval,
+     * oldest first.
      */
     Predicate<Age> oldest(long count) {
         List<Ranked> ranked = new ArrayList<>();

@@ -49,8 +49,8 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
                 return size() > maxEntries;
             }
         });
-        // If the cluster is unavailable, the watch starts with a RESET event instead of blocking. Reads then bypass the
-        // cache until the watch is registered.
+        // If the cluster is unavailable, do not wait for the watch to be registered. The watch then starts with a RESET
+        // event, and reads bypass the cache until the watch is registered.
         this.registration = changes.withoutWaitingForCluster().listen(this::changed, failure -> ended = true);
     }
 

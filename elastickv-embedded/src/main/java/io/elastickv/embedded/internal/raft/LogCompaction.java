@@ -30,9 +30,9 @@ final class LogCompaction {
     }
 
     /**
-     * Compacts the log as far as the checkpoints allow. Normally the log is compacted only if at least two checkpoints
-     * are retained, and only up to the oldest of them. The compaction is skipped if it would discard entries that an
-     * active follower still needs.
+     * Discards log entries that a checkpoint covers. Normally, this requires at least two stored checkpoints, and only
+     * the entries up to the oldest checkpoint are discarded. The compaction is skipped if it would discard entries that
+     * an active follower still needs.
      *
      * @param pressing whether the log must stop growing. If true, the followers' progress is ignored. If the newest
      *     checkpoint also covers the whole log, the log is compacted up to that checkpoint.
@@ -55,8 +55,8 @@ final class LogCompaction {
     }
 
     /**
-     * Returns the index up to which the log can be compacted without affecting an active follower or a snapshot
-     * transfer.
+     * Returns the highest index up to which the log can be compacted without discarding entries that an active follower
+     * or a snapshot transfer still needs. If {@code pressing} is true, the followers are ignored.
      */
     private long floor(boolean pressing) {
         long floor = Long.MAX_VALUE;
@@ -77,8 +77,8 @@ final class LogCompaction {
     }
 
     /**
-     * Returns the checkpoint up to which the log was compacted since the last call, or null. The caller must record the
-     * compaction in the write-ahead log.
+     * If the log was compacted since the last call, returns the checkpoint up to which it was compacted. Otherwise,
+     * returns null. The caller must record the compaction in the write-ahead log.
      */
     @Nullable
     Snapshot takeNewBase() {

@@ -8,13 +8,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Finds the most frequent keys of a stream with the Space-Saving algorithm (Metwally, Agrawal, El Abbadi, "Efficient
- * Computation of Frequent and Top-k Elements in Data Streams", ICDT 2005). The sketch has a fixed number of counters. A
- * key without a counter takes over the smallest counter and inherits its count as the possible error. A key's true
- * count therefore lies between {@code count - error} and {@code count}.
+ * Computation of Frequent and Top-k Elements in Data Streams", ICDT 2005). There is a fixed number of counters. A key
+ * without a counter takes over the counter with the smallest count and continues from that count. The inherited count
+ * is recorded as the counter's {@code error}. A key's true count therefore lies between {@code count - error} and
+ * {@code count}.
  *
- * <p>Counts decay, so that the sketch reflects recent traffic. All counts decay by the same factor, which preserves the
- * bounds. A fast stream is sampled. {@link #offer} may be called from any thread and never blocks: if another thread is
- * using the sketch, the key is skipped like an unsampled key.
+ * <p>All counts are repeatedly multiplied by the same factor, so that they reflect recent traffic. The errors shrink by
+ * that factor too, so they remain valid.
+ *
+ * <p>If keys arrive at a high rate, only a random sample of them is counted. {@link #offer} may be called from any
+ * thread and never blocks: if another thread is using the counters, the key is not counted.
  */
 final class SpaceSaving {
 
@@ -42,7 +45,10 @@ final class SpaceSaving {
     private int used;
     private double total;
 
-    /** The sampling stride, which is a power of two, minus one. {@link #offer} reads this field without the lock. */
+    /**
+     * The value n - 1, where n is a power of two and one in n keys is counted on average. {@link #offer} reads this
+     * field without the lock.
+     */
     private volatile int sampleMask;
 
     /** Counts {@code key}. The caller must not modify the array afterwards. */
@@ -113,7 +119,7 @@ final class SpaceSaving {
         }
     }
 
-    /** Adjusts the sampling stride to a stream of about {@code perSecond} keys per second. */
+    /** Adjusts the fraction of keys that is counted to a stream of about {@code perSecond} keys per second. */
     void expect(double perSecond) {
         int stride = 1;
         while (stride < MAX_STRIDE && perSecond / stride > SAMPLES_PER_SECOND) {

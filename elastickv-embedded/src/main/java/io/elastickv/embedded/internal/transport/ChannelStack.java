@@ -60,9 +60,9 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // Use a placeholder port here and set the real port, which may be 0, below. This avoids a warning about port 0
-        // from JGroups' TCPPING. The warning matters only if TCPPING derives other members' ports from this port, which
-        // it does not do here.
+        // JGroups' discovery protocol TCPPING warns about port 0. To avoid the warning, use a placeholder port here and
+        // set the real port, which may be 0, after the channel is created. The warning matters only if TCPPING derives
+        // other members' ports from this node's port, which it does not do here.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -75,12 +75,12 @@ final class ChannelStack {
         tcp.tcpNodelay(true);
         tcp.acceptWith(threads);
         tcp.enableSuspectEvents(true).logDetails(false);
-        // Only a peer's sender thread writes to its connection, so no lock is needed. With the lock, JGroups would also
-        // swallow the errors of flush().
+        // Only a peer's sender thread writes to its connection, so no lock is needed. With its send lock enabled,
+        // JGroups would also swallow the errors of flush().
         tcp.useLockToSend(false).logAcceptError(false);
         tcp.getThreadPool().setMinThreads(0).setMaxThreads(64).setKeepAliveTime(10_000);
-        // A node that restarts quickly has a new logical address at the same physical address, so expire old addresses
-        // soon.
+        // A restarted node has a new JGroups logical address (a UUID) but the same host and port. Remove old logical
+        // addresses from JGroups' address cache soon, because a node may restart quickly.
         tcp.setLogicalAddrCacheExpiration(10_000).setLogicalAddrCacheReaperInterval(10_000);
 
         Seeds discovery = new Seeds(seeds, refuses);
@@ -92,11 +92,13 @@ final class ChannelStack {
                 new FD_ALL3().setTimeout(timeouts.heartbeatTimeoutMillis()).setInterval(timeouts.heartbeatMillis());
         VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(timeouts.verifySuspectMillis());
         NAKACK2 nakack = new NAKACK2();
-        // While views merge, it is normal to receive messages from a member that is not in the view yet.
+        // While JGroups merges two membership views, messages can arrive from a member that is not in this node's view
+        // yet. That is normal, so do not log when they are discarded.
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
-        // Close the connection to a departed member before its address expires from the cache. Otherwise unacknowledged
-        // messages are retransmitted for minutes, each time with a warning about the unknown address.
+        // Close the connection to a departed member before JGroups removes the member's address from its address cache.
+        // Otherwise unacknowledged messages are retransmitted for minutes, each time with a warning about the unknown
+        // address.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
@@ -132,10 +134,10 @@ final class ChannelStack {
     }
 
     /**
-     * A channel that uses only the settings above. The standard JChannel overrides the settings of its protocols with
-     * system properties and environment variables such as {@code jgroups.bind_addr}, {@code jgroups.external_addr} and
-     * {@code jgroups.tcpping.initial_hosts}. In an application server, those properties are meant for another user of
-     * JGroups.
+     * A channel that uses only the settings that {@link ChannelStack#create} makes. The standard JChannel overrides the
+     * settings of its protocols with system properties and environment variables such as {@code jgroups.bind_addr},
+     * {@code jgroups.external_addr} and {@code jgroups.tcpping.initial_hosts}. In an application server, those
+     * properties are meant for other software in the JVM that also uses JGroups.
      */
     private static final class OwnChannel extends JChannel {
         OwnChannel(Protocol... protocols) throws Exception {
@@ -150,16 +152,16 @@ final class ChannelStack {
     }
 
     /**
-     * A TCPPING that accepts more seeds at run time, allows an ephemeral port, and ends the initial search as soon as
-     * no more replies can be expected. The standard TCPPING waits for the whole timeout unless it finds a coordinator,
-     * which would delay every first start.
+     * A variant of TCPPING, the JGroups protocol that searches for members by contacting a list of addresses (the
+     * seeds). This variant accepts more seeds at run time, allows an ephemeral port, and ends the initial search as
+     * soon as no more replies can be expected. The standard TCPPING waits for the whole timeout unless it finds a
+     * JGroups coordinator, which would delay the first start of every cluster.
      */
     static final class Seeds extends TCPPING {
         private static final long CHECK_MILLIS = 5;
         /**
-         * The number of additional checks for replies after every seed has replied or is known to be down. The search
-         * for members continues for this short time, because a member that has sent its own request to this node may be
-         * about to reply.
+         * How many more times the search for members polls for replies after every seed has replied or is known to be
+         * down. The short extra wait is for a member that has just contacted this node and may be about to reply.
          */
         private static final int EXTRA_CHECKS = 4;
 
@@ -173,8 +175,8 @@ final class ChannelStack {
             initial_hosts_str = "";
             initial_hosts_set_programmatically = true;
             num_discovery_runs = 1;
-            // Reply with all known members. A node that joins through any member then learns of the coordinator,
-            // instead of first creating a view of its own.
+            // Answer a search for members with all members that this node knows. A joining node then learns of the
+            // JGroups coordinator from any member, and does not first create a JGroups view of its own.
             return_entire_cache = true;
         }
 
@@ -198,7 +200,8 @@ final class ChannelStack {
                 heard.add(answer.getPhysicalAddr());
                 founded |= answer.isServer();
             }
-            // If a reply came from a member of a view, wait for that view's coordinator, whose reply ends the search.
+            // If a reply came from a node that already belongs to a JGroups view, keep waiting. That view has a
+            // coordinator, and the coordinator's reply ends the search for members.
             boolean all =
                     !founded && initial_hosts.stream().allMatch(seed -> heard.contains(seed) || refuses.test(seed));
             if (all && looks == 0) {
@@ -213,9 +216,9 @@ final class ChannelStack {
         }
 
         /**
-         * Handles a reply to the search for members. If the reply is another member's report about the JGroups
-         * coordinator, this method sends this node's address to that coordinator. The coordinator receives this node's
-         * join request next, and could not reply without the address.
+         * Handles a reply to the search for members. If the sender is not the JGroups coordinator but names the
+         * coordinator, this method sends this node's address to the coordinator. The coordinator needs the address to
+         * answer the join request that this node sends next.
          */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {

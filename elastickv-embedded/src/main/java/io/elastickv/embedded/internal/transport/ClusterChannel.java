@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network endpoint of one node. It carries Raft group messages and RPCs between nodes, packed into frames. Small
- * messages use the fast connection, which an event loop reads and writes directly (see {@link Wire}). Large messages
- * use the bulk connection, which belongs to the node's JGroups channel. The bulk connection also carries the small
- * messages while there is no fast connection.
+ * The network endpoint of one node. It carries Raft group messages and RPCs between nodes, packed into frames. It uses
+ * two kinds of connection to a peer. Small messages use the <em>fast connection</em>, which an event loop reads and
+ * writes directly (see {@link Wire}). Large messages use the <em>bulk connection</em>, which JGroups manages. While the
+ * fast connection is not established, the bulk connection carries the small messages too.
  *
  * <p>JGroups provides the TCP transport and a view of the connected processes. The view does not define the cluster's
- * membership, which the catalog stores. Two nodes can also exchange messages without being in the same view, so a peer
- * is reachable as soon as a connection to its process works.
+ * membership, which the catalog stores. A peer is reachable as soon as a connection to its process works, because two
+ * nodes can exchange messages without being in the same view.
  *
  * <p>Frames bypass JGroups' protocol stack. Raft tolerates lost messages, so it needs no second layer of sequence
  * numbers and retransmission. The small messages that are queued for a peer are sent together in one frame, whichever
@@ -158,8 +158,9 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Sets the cluster id, after which frames from other clusters are dropped. An id of all zeros means that the node
-     * is still forming a cluster. A frame is always accepted if its sender or its receiver is still forming.
+     * Sets the cluster id, after which frames from other clusters are dropped. A node that is still forming a cluster
+     * has an id of all zeros. If the sender or the receiver of a frame has that id, the frame is not dropped for its
+     * cluster id.
      */
     public void setClusterId(byte[] id) {
         if (id.length != Frames.CLUSTER_ID_BYTES) {
@@ -183,7 +184,7 @@ public final class ClusterChannel implements AutoCloseable {
 
     /**
      * Like {@link #sendGroup}, but puts even a small message into the peer's queue of large messages, so that it does
-     * not overtake them.
+     * not overtake the messages in that queue.
      *
      * @return false if the message was dropped
      */
@@ -217,8 +218,8 @@ public final class ClusterChannel implements AutoCloseable {
 
     /**
      * Makes the RPC requests and replies of the calling thread wait for its next {@link #flush}, so that they are sent
-     * together. Intended for event loops, which flush at the end of each iteration. The transport's own threads flush
-     * after each received frame.
+     * together. Intended for event loops, which flush at the end of each iteration. The threads that this channel runs
+     * itself flush after each received frame.
      */
     public void batchSendsOfThisThread() {
         sends.batch();
@@ -315,7 +316,7 @@ public final class ClusterChannel implements AutoCloseable {
         return stats.snapshot();
     }
 
-    /** Returns the total time during which the network was the bottleneck since the start, in nanoseconds. */
+    /** Returns the total nanoseconds during which the network was the bottleneck since this channel started. */
     public long saturatedNanos() {
         return monitor.saturatedNanos();
     }

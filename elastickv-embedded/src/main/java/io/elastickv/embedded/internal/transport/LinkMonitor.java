@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A peer is reachable if a frame has arrived from it within the timeout. A peer is pinged only after its link has
  * been idle for one ping interval, so busy links need no extra traffic. A peer becomes unreachable immediately when its
- * machine refuses connections or when the peer announces its shutdown with a GOODBYE message. The JGroups view is not
- * used for this decision, because the two sides of a healed partition can communicate before their views merge.
+ * machine refuses connections or when the peer announces its shutdown with a GOODBYE message. Reachability does not
+ * depend on JGroups' membership view, because after a network partition heals, the two sides can communicate before
+ * JGroups has merged their views.
  */
 final class LinkMonitor {
     private static final Logger log = LoggerFactory.getLogger(LinkMonitor.class);
@@ -24,16 +25,16 @@ final class LinkMonitor {
     private static final long MIN_SLEEP_NANOS = 4_000_000;
 
     /**
-     * The connection to a silent peer is replaced after this many timeouts, because TCP's own retransmissions back off
-     * to intervals of minutes.
+     * If a peer stays silent for this many times the failure detector's timeout, the connection to the peer is
+     * replaced. Waiting for the old connection could take minutes, because TCP retransmits at ever longer intervals.
      */
     private static final int RECONNECT_AFTER_TIMEOUTS = 3;
 
     private static final long FORGET_AFTER_NANOS = 60_000_000_000L;
 
     /**
-     * The queue size that indicates a saturated network. An event loop produces less than this for one peer in one
-     * iteration.
+     * The number of bytes queued for one peer that indicates a saturated network. In one iteration, an event loop
+     * queues fewer bytes than this for a peer.
      */
     private static final long BACKLOG_BYTES = 256 << 10;
 
@@ -54,7 +55,7 @@ final class LinkMonitor {
     private long lastPingNanos;
     private final AtomicLong saturatedNanos = new AtomicLong();
 
-    /** The state of one peer name as it was last reported to the listener. */
+    /** The state of the peer with a given node name, as it was last reported to the {@link ChannelListener}. */
     private static final class Peer {
         Link link;
         long incarnation;
@@ -146,16 +147,16 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns the total time during which the outboxes of reachable peers had a backlog, estimated by sampling. May be
-     * called on any thread.
+     * Returns the total time during which the network was saturated, so that outgoing messages piled up for reachable
+     * peers. The time is estimated by sampling. May be called on any thread.
      */
     long saturatedNanos() {
         return saturatedNanos.get();
     }
 
     /**
-     * Returns whether the network is saturated. If there are several peers, a backlog for just one of them means only
-     * that this peer is slow.
+     * Returns whether the network is saturated, which shows as a backlog of outgoing messages. If several peers are
+     * reachable, at least two must have a backlog, because a single backlog may only mean that one peer is slow.
      */
     private boolean hasBacklog() {
         int reachable = 0;
@@ -175,7 +176,8 @@ final class LinkMonitor {
         }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;
-        // From this point, a new RPC whose deadline is before the next regular tick wakes this thread; see watch().
+        // Publish the time of the next regular check now. If a new RPC has an earlier deadline, watch() then wakes the
+        // monitor's thread.
         nextWakeNanos = now + pingNanos / 2;
         boolean ping = now - lastPingNanos >= pingNanos;
         if (ping) {

@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerConnection extends TcpConnection {
     /**
-     * The JGroups version that is announced to peers, regardless of the bundled version. Standard JGroups closes a
-     * connection from another minor version, but this class never checks the peer's version. A peer with an
-     * incompatible JGroups version therefore only stays out of the JGroups view, and can still exchange Elastickv's own
-     * messages with this node.
+     * The JGroups version that is announced to peers, regardless of the version that Elastickv bundles. A fixed value
+     * is used because standard JGroups closes a connection from another minor version.
+     *
+     * <p>This class never checks the peer's version. A peer with an incompatible JGroups version cannot join the
+     * JGroups view, but can still exchange Elastickv's own messages with this node.
      */
     private static final short STATED_VERSION = Version.encode(5, 5, 7);
 
@@ -73,7 +74,10 @@ final class PeerConnection extends TcpConnection {
         return peer;
     }
 
-    /** Returns null. The superclass calls this method from its constructor, before the streams have been replaced. */
+    /**
+     * Returns null, because the peer's address cannot be read yet. The superclass calls this method from its
+     * constructor, before this class has installed the streams of the {@link PeerSocket}.
+     */
     @Override
     protected @Nullable Address readPeerAddress(Socket socket) {
         return null;

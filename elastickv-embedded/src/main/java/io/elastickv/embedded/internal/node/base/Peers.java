@@ -45,8 +45,8 @@ public final class Peers {
     }
 
     /**
-     * Forgets a disconnected node unless it is a member. Storage-less clients come and go, each with a unique name, so
-     * remembering them would leak memory.
+     * Forgets a disconnected node unless it is a member of the cluster. Client nodes, which store no data, come and go,
+     * each with a unique name, so remembering them would leak memory.
      */
     private void forgetNonMember(String node) {
         ClusterLayout known = layout;
@@ -126,7 +126,7 @@ public final class Peers {
     }
 
     /**
-     * Returns the highest cluster version that each node allows, for the local node and for every reachable node that
+     * Returns the highest cluster version that each node supports, for the local node and for every reachable node that
      * has sent a status.
      */
     public Map<String, Integer> versions(int own) {
@@ -141,8 +141,8 @@ public final class Peers {
     }
 
     /**
-     * Returns whether the latest status of any reachable node mentions the group. A status mentions a group if the node
-     * leads the group, or has a replica of the group but knows no leader.
+     * Returns whether any reachable node has reported in its latest status that it leads the group, or that it has a
+     * replica of the group but knows no leader.
      */
     public boolean isHeardOf(int group) {
         return reachable.stream()
@@ -218,7 +218,8 @@ public final class Peers {
         for (String name : connected) {
             NodeStatus status = statuses.get(name);
             if (!nodes.containsKey(name) && status != null) {
-                // A node that stores data but is not in the layout has left the cluster or is about to join it.
+                // This node is connected but is not in the cluster's member list. If it stores data, it has left the
+                // cluster or is about to join it.
                 nodes.put(name, info(name, status.address(), known == null && !status.storageless(), status));
             }
         }

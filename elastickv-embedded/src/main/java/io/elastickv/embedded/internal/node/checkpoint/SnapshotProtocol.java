@@ -5,9 +5,10 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 
 /**
- * The RPC messages of a snapshot transfer. The receiver sends all requests. It opens a checkpoint and gets the manifest
- * and a snapshot lease, which keeps the source from deleting the files. It then reads the files in pipelined chunks and
- * closes the snapshot lease.
+ * The RPC messages of a snapshot transfer. The receiver sends all requests. Its first request opens a checkpoint on the
+ * source node. The reply contains the manifest, which lists the checkpoint's files, and a snapshot lease, which keeps
+ * the source from deleting those files. The receiver then reads the files in pipelined chunks and finally ends the
+ * lease.
  *
  * <pre>
  * open:  version u8 = 1 | group i32 | leastIndex i64 | haveIndex i64
@@ -20,7 +21,10 @@ import java.nio.ByteBuffer;
  */
 final class SnapshotProtocol {
 
-    /** The source has no replica of the group, or the snapshot lease has ended. */
+    /**
+     * The node that should send the snapshot has no replica of the group, or the lease that reserved the snapshot's
+     * files has ended.
+     */
     static final byte GONE = 0;
 
     static final byte OK = 1;

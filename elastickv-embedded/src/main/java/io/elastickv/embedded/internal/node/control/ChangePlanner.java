@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To replace a member whose data directory was lost, the leader creates a replica on that member's node and adds the
  * replica as a learner. When the learner has caught up, the leader removes the lost member and then promotes the
- * learner. The required majority therefore never grows, and the lost member counts towards it no longer than necessary.
+ * learner. A learner does not vote, so this order never raises the number of votes that a majority needs. The lost
+ * member also stays a voter no longer than necessary.
  *
- * <p>A learner exists only as an intermediate step of such a replacement or of {@code addReplica}. A learner that has
- * caught up is promoted to a voter. A learner whose directory was lost is removed as soon as its node has another
- * member.
+ * <p>A learner exists only temporarily, while a lost member is being replaced or {@code addReplica} is running. A
+ * learner that has caught up is promoted to a voter. If a learner's own data directory was lost, that learner is
+ * removed as soon as the group has another member on the same node.
  */
 final class ChangePlanner {
 
@@ -44,7 +45,8 @@ final class ChangePlanner {
     record Change(MemberChange change) implements Step {}
 
     /**
-     * Reports the state of a requested change for which the leader has no step to take.
+     * The result when the leader has no step to take for a requested membership change. It tells whether the change is
+     * complete, impossible or still pending.
      *
      * @param done whether the change is complete
      * @param impossible whether the change can never succeed
@@ -86,7 +88,8 @@ final class ChangePlanner {
         }
 
         /**
-         * Returns whether the member can help form a majority: it responds and has every entry that it acknowledged.
+         * Returns whether the member can help form a majority: it responds and has not lost any entry that it
+         * acknowledged.
          */
         boolean canVote(String member) {
             PeerProgress peer = progress.get(member);
@@ -128,7 +131,7 @@ final class ChangePlanner {
         return false;
     }
 
-    /** Returns the next step towards a fully replicated group in which no member has lost its directory. */
+    /** Returns the next step towards replacing the members whose data directory was lost and promoting the learners. */
     static Step repair(LeaderView observations) {
         Configuration configuration = observations.configuration();
         if (!observations.committed()) {
@@ -167,9 +170,9 @@ final class ChangePlanner {
     }
 
     /**
-     * Returns requests to create the replicas that have been members since the shard was split off, but that seem not
-     * to exist on their nodes. A replica is missing if its node received a snapshot of the parent shard from after the
-     * split, and therefore never applied the split. Only the node itself knows whether its replica is really missing.
+     * Returns requests to create replicas that a split should have created, but whose members do not respond although
+     * their nodes are reachable. A node lacks such a replica if it skipped the parent shard's split entry by installing
+     * a later snapshot. Only the node itself knows whether its replica is really missing.
      *
      * @param first the shard's configuration at the time of the split
      */

@@ -71,9 +71,9 @@ public record NodeDisk(
     }
 
     /**
-     * Rejects a loopback address for this node if the cluster has several members and none of the known member, seed or
-     * join addresses is a loopback address. Loopback is the default, so the user has probably forgotten to set the
-     * address rather than moved the node.
+     * Rejects a loopback address for this node if the rest of the cluster does not use loopback. That is the case if
+     * the cluster has several members and none of the known member, seed or join addresses is a loopback address.
+     * Loopback is the default, so the user has probably forgotten to set this node's address.
      */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds this node's copy of the catalog. Every node has a copy, even a node that is storage-less or has no replica of
- * the catalog's group.
+ * Holds this node's copy of the catalog. Every node has a copy, even a node that stores no data or has no replica of
+ * the Raft group that stores the catalog.
  *
  * <p>Nodes gossip their catalog revision, and a node with an older revision fetches the missing changes. A revision is
  * published only after the catalog's group has committed it, so two copies can differ only in how recent they are.
@@ -75,7 +75,10 @@ public final class CatalogMirror {
                 RpcMethods.CATALOG_CHANGES, (from, payload, responder) -> responder.reply(since(payload.getLong())));
     }
 
-    /** Creates an empty copy that fetches changes through {@code questions} and registers no RPC handler. */
+    /**
+     * Creates an empty copy of the catalog that requests changes from other nodes through {@code questions}. Registers
+     * no RPC handler.
+     */
     CatalogMirror(String self, Questions questions, Executor notifying) {
         this.self = self;
         this.questions = questions;
@@ -103,7 +106,10 @@ public final class CatalogMirror {
         return followed;
     }
 
-    /** Replaces the state with a committed revision if that revision is newer. Returns whether the state changed. */
+    /**
+     * Replaces this node's copy of the catalog with the committed state {@code later}, if that state is newer. Returns
+     * whether the copy changed.
+     */
     public boolean adopt(CatalogState later) {
         synchronized (this) {
             if (later.revision() <= state.revision()) {
@@ -155,7 +161,10 @@ public final class CatalogMirror {
         return present.since(older == null ? CatalogState.EMPTY : older).encode();
     }
 
-    /** Handles the revision that a node has reported. If the revision is newer, fetches the changes from that node. */
+    /**
+     * Handles the catalog revision that {@code node} has reported. If the revision is newer than the local copy,
+     * fetches the changes from that node.
+     */
     void heard(String node, long revision) {
         CatalogState present = state;
         if (revision <= present.revision() || node.equals(self) || !asking.add(node)) {

@@ -16,13 +16,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable list of this node's replicas. For each replica, the list has the key that identifies the replica in its
- * group, and the shard's split origin (its initial slots and members). Only one thread at a time may modify the list,
- * but any thread may read it.
+ * The durable list of this node's replicas. For each replica, the list has a {@link ReplicaKey}, which identifies the
+ * replica in its Raft group, and the slots and members with which the shard started. Only one thread at a time may
+ * modify the list, but any thread may read it.
  */
 final class ReplicaRegister {
 
-    /** A version higher than that of any replica key. A removal with this version is permanent. */
+    /**
+     * A configuration version that is higher than the version in any {@link ReplicaKey}. Passing it to {@link #remove}
+     * prevents this node from ever having a replica of the shard again.
+     */
     static final long FOR_GOOD = 999_999_999_999_999_999L;
 
     private final String self;
@@ -43,8 +46,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Reads the replica list from the data directory. For a directory that is new to the cluster, stores the list that
-     * the layout specifies.
+     * Reads the replica list from the data directory. If the directory is new to the cluster, creates and stores the
+     * list of the replicas that {@code layout} assigns to this node.
      *
      * @param known whether the directory already contained the layout, which means that it has been part of the cluster
      *     before
@@ -90,8 +93,9 @@ final class ReplicaRegister {
     }
 
     /**
-     * Returns the initial slots and members of {@code shard}. They are taken from the cluster's layout, the replica
-     * list or {@code requestedOrigin}, in that order. Returns null if none of these has them.
+     * Returns the slots and members with which {@code shard} started. Looks first among the shards that the cluster was
+     * formed with and then in this node's replica list. If neither has the shard, returns {@code requestedOrigin},
+     * which may be null.
      */
     @Nullable
     SplitOrigin origin(int shard, @Nullable SplitOrigin requestedOrigin) {
@@ -116,8 +120,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Durably gives the replica of {@code shard} a new identity, valid from the configuration with the given
-     * {@code version}. Returns the new member id.
+     * Durably gives the local replica of {@code shard} a new {@link ReplicaKey}, as if the Raft configuration with the
+     * given {@code version} had added the replica. Returns the replica's new member id.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -131,13 +135,16 @@ final class ReplicaRegister {
     }
 
     /**
-     * Durably removes the replica of {@code shard}. Keys with a version up to {@code version} may not be used again.
+     * Durably removes the replica of {@code shard}. No later replica of the shard on this node may use a
+     * {@link ReplicaKey} whose version is {@code version} or lower.
      */
     void remove(int shard, long version) {
         keep(held().without(shard, version));
     }
 
-    /** Durably removes a replica that never voted or acknowledged an entry. Its key may be used again. */
+    /**
+     * Durably removes a replica that never voted or acknowledged an entry. Its {@link ReplicaKey} may be used again.
+     */
     void removeUnused(int shard) {
         keep(held().withoutUnused(shard));
     }
@@ -154,7 +161,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Adds the replica of a shard that was split off to the list in memory. {@link #save} makes the change durable.
+     * Adds the local replica of a shard that a split has created to this node's replica list, in memory only.
+     * {@link #save} makes the change durable.
      *
      * @return false if this data directory is not a member of the child's group, or its replica was already removed
      */
@@ -189,9 +197,9 @@ final class ReplicaRegister {
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // A split-off replica that never received the state from its parent must not consider itself an initial member
-        // of the group. The initial members can elect a leader among themselves, so a replica without the data could
-        // otherwise take part in that election.
+        // If a split created the shard, but this replica never received the data from the parent shard, the replica
+        // must not consider itself an initial member of the group. Initial members can elect a leader among themselves,
+        // and a replica without the data must not take part in that election.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

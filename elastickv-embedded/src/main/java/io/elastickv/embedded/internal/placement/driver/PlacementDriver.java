@@ -80,8 +80,8 @@ public final class PlacementDriver {
     }
 
     /**
-     * Discards the cached catalog and the volatile state of all steps. Call this method when the node gains or loses
-     * the leadership of the catalog.
+     * Discards the cached catalog and what the driver keeps only in memory about running operations. Call this method
+     * when the node gains or loses the leadership of the catalog.
      */
     public void forget() {
         state = CatalogState.EMPTY;
@@ -105,8 +105,8 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // Every new cluster starts at the first version and is raised from there, so only later upgrades are
-            // reported.
+            // Every new cluster starts at the first cluster version and is then raised automatically. That is not a
+            // real upgrade, so report an event only if the old version was higher than the first.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
@@ -210,8 +210,9 @@ public final class PlacementDriver {
     }
 
     /**
-     * Returns a copy of the plan in which the operations that the driver would refuse are listed as not done. The
-     * planner can propose such operations because it does not see the complete state.
+     * Returns a copy of the plan in which the operations that the driver would refuse are moved to
+     * {@link Plan#notDone}. The planner can propose such operations because it sees only part of the state that the
+     * driver checks.
      */
     private static Plan admitted(Plan plan, OperationChecks checks) {
         List<Plan.Step> steps = new ArrayList<>();
@@ -234,8 +235,8 @@ public final class PlacementDriver {
     }
 
     /**
-     * Returns whether the operation finished while this driver was in charge or shortly before. The result does not
-     * depend on whether a previous driver's clock was correct.
+     * Returns whether the operation finished after this driver took over the catalog, or earlier but within the last
+     * ten minutes. The result does not depend on whether a previous driver's clock was correct.
      */
     public boolean hasJustEnded(PastOperation operation, long now) {
         return period.hasJustEnded(operation, now);
@@ -332,8 +333,8 @@ public final class PlacementDriver {
                 checks.admit(step.operation());
                 begin(step.operation(), step.reason(), step.rule().name(), edit, changes, now);
             } catch (RefusedException e) {
-                // The planner does not see the complete state, so it can propose an operation that is refused. A later
-                // planning pass proposes the operation again if it is still needed.
+                // The planner sees only part of the state that the driver checks, so the driver may refuse a proposed
+                // operation. If the operation is still needed, the planner proposes it again later.
                 stepRunner.refused(step.operation(), e);
             }
         }
@@ -350,7 +351,10 @@ public final class PlacementDriver {
         return begun.id();
     }
 
-    /** Updates the catalog from the observed state of the nodes, and cleans up groups that are not in the catalog. */
+    /**
+     * Updates the catalog from the observed state of the nodes, and cleans up Raft groups that exist on the nodes but
+     * are not in the catalog.
+     */
     private void housekeep(long now) throws CatalogException {
         DriverContext context = newContext(now);
         CatalogEdit edit = state.edit();

@@ -32,8 +32,8 @@ public record NodeLoadStats(
 
     /**
      * Computes a node's statistics from its report. A replica that is catching up applies writes much faster than
-     * clients send them. To exclude that temporary work, each replica's write load is scaled to the write rate of its
-     * shard.
+     * clients send them. To exclude that temporary work, each replica's write load is scaled to what it would be at the
+     * rate at which clients write to the shard.
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */

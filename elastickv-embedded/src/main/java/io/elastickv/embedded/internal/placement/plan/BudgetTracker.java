@@ -52,8 +52,8 @@ final class BudgetTracker {
     }
 
     /**
-     * Returns whether the node may send another snapshot. Returns true for an unknown node, which the caller passes
-     * when the shard has no leader and the sender is therefore not known.
+     * Returns whether the node may send another snapshot. If a shard has no leader, the sending node is not known. The
+     * caller then passes {@link NodeTable#UNKNOWN}, and the result is true.
      */
     boolean roomOutOf(int node) {
         return node == NodeTable.UNKNOWN || out[node] < budgets.movesOutPerNode();

@@ -10,7 +10,8 @@ package io.elastickv.embedded.internal.placement.plan;
  *   <li>The node is removed from the cluster and may shut down.
  * </ol>
  *
- * <p>If no other replica can lead a shard, the leadership moves together with the replica in the second stage.
+ * <p>If no other replica can lead a shard, the draining node keeps the leadership until its replica of that shard is
+ * moved.
  */
 final class DrainRule {
 

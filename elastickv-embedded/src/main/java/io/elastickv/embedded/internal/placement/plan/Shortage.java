@@ -1,22 +1,24 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Determines whether spreading load is worthwhile. Operations are written, sent and applied in batches. Every split and
- * every additional node that shares the load makes these batches smaller, so each operation costs more. Spreading
+ * Determines whether spreading load is worthwhile. Client operations are logged, sent and applied in batches. Splitting
+ * a shard or spreading its load over more nodes makes these batches smaller, so each operation costs more. Spreading
  * therefore pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share
- * of the operations does not indicate whether that is the case.
+ * of the operations does not show how much CPU capacity the node has left.
  *
- * <p>Only the shards of a node that is short of capacity are split. While there is a shortage, whole shards may move
- * between any nodes, because other nodes may have to make room first. For example, the zone constraint may restrict a
- * shard to nodes that are already busy.
+ * <p>Normally, a shard is split for load only if its node is short of CPU capacity. While any node is short of
+ * capacity, however, whole shards may also move between the other nodes, to make room. For example, the rule that
+ * spreads replicas across zones may allow a shard to move only to nodes that are already busy.
  *
  * <p>If a node's load report does not include its CPU utilization, the node counts both as short of capacity and as
- * having spare capacity, so that only its share of the load matters. If no report has arrived from a node at all, the
- * node counts as neither. That happens shortly after a placement driver has started, because the reports do not all
- * arrive at once.
+ * having spare capacity, so that only its share of the load matters.
  *
- * <p>If no shard is unusually hot, the nodes' loads are uneven only because the slots are distributed unevenly.
- * Balancing then gives each node, including a new node, its fair share, and does not require a shortage.
+ * <p>A node that has sent no load report counts neither as short of capacity nor as having spare capacity. Reports are
+ * missing shortly after a placement driver has started, because they do not all arrive at once.
+ *
+ * <p>If every shard's load is roughly proportional to its number of slots, the nodes' loads differ only because the
+ * slots are distributed unevenly. In that case, the planner gives each node, including a new node, its fair share even
+ * if no node is short of capacity.
  */
 final class Shortage {
 
@@ -46,18 +48,19 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // Decide whether this node justifies moving load. A node that is short of capacity does so only if it
-            // carries more than the mean load. Otherwise, the shortage has another cause, and moving load would not fix
-            // it. A node that does not report its utilization does so unless its load is far below the mean, because
-            // even small differences in the load of leading are balanced for such nodes.
+            // Decide whether this node's load is a reason to move load. A node that is short of capacity must carry
+            // more than the mean load. Otherwise, its shortage has another cause, which moving load would not fix. For
+            // a node that does not report its CPU utilization, it is enough that its load is not far below the mean,
+            // because the planner evens out even small differences in the load that such nodes carry as leaders.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
     }
 
     /**
-     * Returns whether the load is roughly proportional to the slots. No shard may be unusually hot or carry more than
-     * one node's fair share, according to both the short-term and the long-term average.
+     * Returns whether each shard's load is roughly proportional to its number of slots. The result is false if a
+     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or exceeds one node's fair
+     * share. Both the short-term and the long-term average of the load are checked.
      */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
         double slots = 0;
@@ -88,16 +91,16 @@ final class Shortage {
     }
 
     /**
-     * Returns whether no node's load justifies moving anything. The planner then balances the numbers of slots and
-     * replicas instead.
+     * Returns true if no node's load is a reason to move shards or leaderships. The planner then balances the numbers
+     * of slots and replicas per node instead of the load.
      */
     boolean isNowhere() {
         return nowhere;
     }
 
     /**
-     * Returns whether the node would still have spare capacity if its utilization doubled. That could happen if the
-     * work of two event loops had to run on one loop, as after a merge of two shards.
+     * Returns whether the node's utilization could double without making the node short of capacity. The utilization
+     * can double if one event loop has to do the work of two, as after a merge of two shards.
      */
     boolean couldDouble(int node) {
         return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());

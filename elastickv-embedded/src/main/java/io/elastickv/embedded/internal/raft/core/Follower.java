@@ -31,8 +31,8 @@ final class Follower {
     private long grantedRequest;
 
     /**
-     * Whether the entry that precedes the log is the last entry of a snapshot that was installed since the last
-     * restart.
+     * Whether the entry just before the log's first entry is the last entry of a snapshot from another member. Only a
+     * snapshot that was installed since the last restart counts.
      */
     private boolean baseIsInstalled;
 
@@ -42,8 +42,8 @@ final class Follower {
 
     void forgetLeader() {
         verifiedIndex = 0;
-        // The old leader's commit index must not be used with a new leader. After an accepted data loss, the new leader
-        // may lack committed entries; see LogLossRecovery.
+        // The old leader's commit index must not be used with a new leader. If an operator has forced the group to
+        // continue despite lost data, the new leader may lack committed entries; see LogLossRecovery.
         leaderCommitIndex = 0;
         leaderRound = 0;
         ackedIndex = 0;
@@ -63,8 +63,8 @@ final class Follower {
 
     /**
      * Returns whether all entries that this member considers committed, in its log or in a snapshot, are known to match
-     * the current leader's entries. A mismatch is possible if an operator has accepted data loss. The member may serve
-     * reads from its state machine only if the result is true.
+     * the current leader's entries. A mismatch is possible if an operator has forced the group to continue despite lost
+     * data. The member may serve reads from its state machine only if the result is true.
      */
     boolean agrees() {
         return verifiedIndex >= s.commitIndex || s.rules.takesCommittedForAgreed();
@@ -119,8 +119,9 @@ final class Follower {
         }
         leaderCommitIndex = Math.max(leaderCommitIndex, m.commitIndex());
         advanceCommit();
-        // Entries are acknowledged once they are durable. An earlier response is sent only if it has another purpose:
-        // to answer a heartbeat or a ReadIndex round, or to show that this member is alive while its disk is slow.
+        // Normally, the response waits until the entries are durable. It is sent earlier only to answer a heartbeat, to
+        // confirm the sender's leadership for a read (ReadIndex), or to show that this member is alive while its disk
+        // is slow.
         if (m.entries().isEmpty()
                 || ackableIndex() >= end
                 || !seen
@@ -136,7 +137,8 @@ final class Follower {
 
     /**
      * Checks that the local log matches the leader's log at {@code prevIndex}, and therefore at all earlier indexes
-     * (Ongaro, 3.5). Prepares a rejection if an uncommitted entry differs or is missing.
+     * (Ongaro, 3.5). If the local entry at {@code prevIndex} is missing, or differs and is uncommitted, prepares a
+     * response that rejects the request.
      */
     private boolean verifyPrefix(AppendRequest m) {
         long known = s.log.termAt(m.prevIndex());
@@ -195,9 +197,10 @@ final class Follower {
      * Handles a mismatch between the leader's entry and the local entry at {@code index}. If the local entry is not
      * committed, the mismatch is normal and this method returns false.
      *
-     * <p>A mismatch with a committed entry is harmless in only one case. This member may have installed a snapshot that
-     * a newer leader created, while the sender has been deposed without noticing. The request is then ignored, and the
-     * sender receives no response. Any other mismatch with a committed entry stops the core with an exception.
+     * <p>A mismatch with a committed entry is harmless in only one case: the local entry is the last entry of an
+     * installed snapshot. That snapshot may come from a newer leader, while the request comes from a deposed leader.
+     * The request is then ignored without a response. Any other mismatch with a committed entry stops the Raft core
+     * with an exception.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -213,8 +216,8 @@ final class Follower {
     }
 
     /**
-     * Adopts the leader's commit index, but only as far as the log is verified against that leader (Ongaro, figure
-     * 3.1).
+     * Adopts the leader's commit index, but only as far as the local log is known to match that leader's log (Ongaro,
+     * figure 3.1).
      */
     private void advanceCommit() {
         long index = s.rules.committable(leaderCommitIndex, verifiedIndex, s.log.lastIndex());
@@ -241,8 +244,8 @@ final class Follower {
     }
 
     /**
-     * Records that the log has been compacted. The entry that precedes the log is then the last entry of a local
-     * checkpoint, and not of a snapshot from another member.
+     * Records that the log has been compacted. The entry just before the log's first entry now belongs to a checkpoint
+     * that this member wrote itself, and not to a snapshot from another member.
      */
     void compacted() {
         baseIsInstalled = false;
@@ -252,9 +255,9 @@ final class Follower {
      * Records that a snapshot was installed. If a leader is known and this member has not lost the tail of its log, the
      * snapshot's entries are treated as matching that leader's log and are acknowledged.
      *
-     * <p>Acknowledging a snapshot to the known leader is safe even if a newer leader committed some of the snapshot's
-     * entries. The old leader cannot use the acknowledgement to commit different entries at those indexes, because the
-     * majority that elected the newer leader rejects the old leader's requests.
+     * <p>The leader that this member knows may already be deposed, and a newer leader may have committed some of the
+     * snapshot's entries. The acknowledgement is still safe. The deposed leader cannot commit different entries at
+     * those indexes, because the majority that elected the newer leader rejects its requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -275,10 +278,12 @@ final class Follower {
     }
 
     /**
-     * Grants the requested leader lease by promising not to vote for another member until the lease expires. The
-     * promise is measured from the current time, so it lasts longer than the lease, which the leader measures from the
-     * time of its request. The promise is given only if the current term is durable. The promise itself is not stored,
-     * so after a restart only the stored term shows that this member may have given a promise.
+     * Grants the requested leader lease by promising not to vote for another member for the duration of the lease. This
+     * member counts the duration from now, while the leader counts it from its earlier request, so the promise outlasts
+     * the lease.
+     *
+     * <p>The promise is not stored on disk. After a restart, the stored term is the only sign that this member may have
+     * given a promise. A promise is therefore given only if the current term is durable.
      */
     private void grantLease(String leader) {
         if (s.clockRead
@@ -294,7 +299,7 @@ final class Follower {
         if (rejection != null) {
             if (rejection.rejectedIndex() > verifiedIndex) {
                 s.out.send(leader, rejection);
-            } // Otherwise the rejection is obsolete, because a later request has already supplied the missing entries.
+            } // A rejection that is not sent is obsolete: a later request has already supplied the missing entries.
             rejection = null;
         }
         if (ackPending) {

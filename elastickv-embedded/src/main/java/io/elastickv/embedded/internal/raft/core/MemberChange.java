@@ -25,8 +25,9 @@ public sealed interface MemberChange {
 
     /**
      * Increases the configuration's version without changing the members. This change lets a node delete a leftover
-     * replica that is not a member of the group. That replica was created for an earlier configuration version, so a
-     * higher version that does not list the replica proves that the replica is not a member.
+     * replica that is not a member of the group. Each replica is created for a certain configuration version. Once a
+     * committed configuration has reached that version without listing the replica, no leader can add the replica any
+     * more, so deleting it is safe.
      *
      * @param member the name of that replica, which must not be a member
      */

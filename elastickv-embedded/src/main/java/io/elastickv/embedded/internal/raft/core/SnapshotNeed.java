@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 import org.jspecify.annotations.Nullable;
 
-/** Tracks whether this member needs a snapshot, and decides when the core requests that the snapshot be fetched. */
+/** Tracks whether this member needs a snapshot, and decides when the Raft core asks its caller to fetch one. */
 final class SnapshotNeed {
 
     private final CoreState s;
@@ -56,8 +56,8 @@ final class SnapshotNeed {
     }
 
     /**
-     * Returns the nanoseconds until the next request is due. The result is zero or negative if a request is due now,
-     * and {@link Long#MAX_VALUE} if no request is needed.
+     * Returns the nanoseconds until the next request to fetch a snapshot is due. The result is zero or negative if a
+     * request is due now, and {@link Long#MAX_VALUE} if no request is needed.
      */
     long dueInNanos(@Nullable String leader) {
         if (leader == null || fetching || leastIndex() == 0) {
