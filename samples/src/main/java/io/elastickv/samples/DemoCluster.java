@@ -121,8 +121,9 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // If the wait ended before its timeout, the node failed before the failure listener was subscribed.
-                // Such a node will never become ready, so do not keep waiting.
+                // If awaitReady threw before its timeout, the node has failed. The failure listener has reported
+                // nothing, so the node failed before that listener was subscribed. The node will never become ready, so
+                // stop waiting.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -145,8 +146,8 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // Acquiring this lock waits for a node that is still starting. Afterwards, that node has been closed, and no
-        // further node will start.
+        // startNode holds this lock, so acquiring it waits for any call of startNode in progress. The resources are
+        // already closed, so that call closes the node it started, and no further node can start.
         synchronized (this) {
             temporaryFiles.close();
         }

@@ -104,9 +104,10 @@ final class EntryStore<K, V> {
      * Removes an entry if it still has the given version, and cancels the key's cache loads that are in progress.
      * Version 0 stands for an absent entry.
      *
-     * <p>Listeners must receive an event for a removed entry but not for a cleared cache, and a watch reports both as a
-     * plain deletion. This method therefore overwrites the entry with a note that gives the reason for the removal, and
-     * deletes the entry in the same atomic batch. Only watches see the note.
+     * <p>Cache listeners must receive an event when an entry is removed, but not when the cache is cleared. Their
+     * events come from a watch on the cache's map, and the watch reports both cases as a plain deletion. To mark a
+     * removal, this method first overwrites the entry with a value that contains {@code reason}, and then deletes the
+     * entry in the same atomic batch. Only watches see that value.
      */
     boolean remove(Bytes key, long version, EventType reason) {
         Bytes at = map.storeKey(key);
@@ -118,9 +119,10 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Removes outdated entries from the cache if {@code failure} shows that the node was overloaded, for example
-     * because its memory is full. The cache writer has already stored the new values, but the cache could not, so the
-     * cached values are out of date. Listeners receive no event for these removals.
+     * Removes the entries with the keys {@code stale} from the cache, if {@code failure} shows that the node was
+     * overloaded, for example because its memory is full. These entries are out of date: the application's
+     * {@code CacheWriter} has already stored new values in the external system, but the cache could not store them.
+     * Listeners receive no event for these removals.
      */
     void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
         try {
@@ -134,8 +136,8 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Sets the expiry after an access. Does nothing if the entry was written in the meantime, because that write has
-     * set the expiry.
+     * Sets the expiry of an entry that was just accessed. Does nothing if the entry no longer has the given version,
+     * because the write that changed the version has set the expiry.
      */
     void touch(Bytes key, long version, Duration life) {
         if (life.isZero()) {

@@ -50,8 +50,9 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // Hide all service links from the property lookup. A placeholder such as ${ELASTICKV_SERVICE_HOST} may refer to
-        // a service link on purpose, so hide only the *_PORT variables that contain a URL from placeholders.
+        // When looking up the property, hide all service links. When resolving placeholders, hide only the *_PORT
+        // variables that contain a URL, because a placeholder such as ${ELASTICKV_SERVICE_HOST} may refer to a service
+        // link on purpose.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

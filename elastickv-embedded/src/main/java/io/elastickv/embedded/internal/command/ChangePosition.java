@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A position in the sequence of a slot's changes. The position consists of the version that a command assigned and of a
- * number, the ordinal, that distinguishes the changes made by that same command.
+ * A position in the sequence of changes to a slot's keys. {@code version} is the version that a command gave to the
+ * keys it changed. {@code ordinal} distinguishes the changes made by that one command.
  */
 public record ChangePosition(long version, long ordinal) implements Writable, Comparable<ChangePosition> {
     /** In a query, the position after the latest change. */

@@ -15,7 +15,10 @@ public final class CommandLimits {
     /** The maximum total size of the keys and values in one response (30 MiB). */
     public static final int MAX_ANSWER_BYTES = 30 << 20;
 
-    /** The overhead that is counted for each key or value in a response. It is at least the real encoding overhead. */
+    /**
+     * The number of bytes that is added for each key or value when the size of a response is estimated. The encoding
+     * never needs more extra bytes than this.
+     */
     public static final int ANSWER_ITEM_BYTES = 32;
 
     /** The maximum length of a session owner's name, in bytes of UTF-8. */

@@ -7,10 +7,12 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
 /**
- * Sets one node's size limit for a shard's watch history, which holds the recent changes that watches read (ADR 0035).
- * The command goes to the shard that owns {@code slot}, and also drops the changes that are too old. If the nodes with
- * a replica set different limits, the smallest limit applies. The result is {@link CommandResult.Done}. Requires
- * cluster version 3.
+ * Limits the size of a shard's watch history, which holds the recent changes that watches read (ADR 0035). Each node
+ * with a replica of the shard can set its own limit, and the smallest limit applies. The command also drops the changes
+ * that have reached the age {@code maxAgeMillis}.
+ *
+ * <p>The command goes to the shard that owns {@code slot}. The result is {@link CommandResult.Done}. Requires cluster
+ * version 3.
  *
  * @param node the node that sets its limit
  * @param replicas the nodes that have a replica of the shard; the limits of all other nodes are removed
@@ -21,7 +23,10 @@ import java.util.List;
 public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
         implements Command.OnSlot {
 
-    /** The limit of a node that has enough memory for the largest history that a shard keeps. */
+    /**
+     * The value of {@code maxBytes} with which a node sets no limit of its own, because it has enough memory for the
+     * largest watch history that a shard ever keeps.
+     */
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     @Override

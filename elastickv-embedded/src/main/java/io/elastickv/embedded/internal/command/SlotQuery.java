@@ -40,9 +40,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the changes to watched keys. {@code ranges} lists consecutive slot ranges, each with the position after
-     * which its changes are wanted. If there are no changes, the query waits briefly for some. The result is
-     * {@link SlotAnswer.Changes}.
+     * Reads the changes to watched keys. {@code ranges} lists consecutive ranges of slots. Each range has a position in
+     * the history of its changes, and the query reads the changes after that position. If there are none, the query
+     * waits briefly for new changes. The result is {@link SlotAnswer.Changes}.
      *
      * @param large whether the caller accepts a response of the maximum size, rather than only a small one
      */
@@ -94,9 +94,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the state of the lock or semaphore request whose ID is {@code ticket}, or the state of the first holder if
-     * {@code ticket} is 0. The query waits briefly for the request to be granted. The result is
-     * {@link SlotAnswer.Turn}.
+     * Reads the state of a request for a lock or semaphore, and waits briefly for the request to be granted.
+     * {@code ticket} is the request's ID, or 0 to read the state of the first request that holds the lock or semaphore.
+     * The result is {@link SlotAnswer.Turn}.
      */
     record Turn(int slot, byte[] name, long ticket) implements SlotQuery {
 

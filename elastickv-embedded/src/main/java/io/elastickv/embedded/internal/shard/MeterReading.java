@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.shard;
 import java.util.List;
 
 /**
- * A reading of a {@link LoadMeter}. Rates are averages over about three seconds unless stated otherwise. The arrays
- * belong to the receiver of the reading.
+ * The load of a replica, as measured by its {@link LoadMeter}. Rates are averages over about three seconds unless
+ * stated otherwise. The code that obtains a reading owns its arrays.
  *
  * @param readsPerSecond the rate of reads that this replica served
  * @param writesPerSecond the rate of applied writes

@@ -6,20 +6,24 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Monotonic read and write counters for a range of slots. The apply thread counts in its own arrays without atomic
- * instructions. Other threads share a few striped arrays, selected by thread ID, so that two threads that read the same
- * slot rarely contend for a cache line. A stripe is allocated on first use, and most shards never need one.
+ * Monotonic read and write counters for a range of slots. The thread that applies the shard's commands (the apply
+ * thread) counts in its own arrays without atomic instructions. Every other thread uses its ID to select one of a few
+ * shared arrays, called stripes, so that two threads that read the same slot rarely contend for a cache line. A stripe
+ * is allocated on first use, and most shards never need one.
  *
  * <p>A shard split copies thousands of counters while requests wait. Splits are rare, so the JIT has probably not
  * compiled that code, and a loop would be slow. The counters are therefore copied with bulk array copies.
  */
 final class SlotCounters {
 
-    /** The number of stripes, which follows the number of processors. With 8 stripes, contention is already rare. */
+    /**
+     * The number of counter arrays that the threads other than the apply thread share. It grows with the number of
+     * processors, but only up to 8, because contention is then already rare.
+     */
     private static final int STRIPES =
             Integer.highestOneBit(Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors())));
 
-    /** The padding that puts the byte count one cache line after the per-slot counts. */
+    /** The number of unused array elements (one cache line) between the per-slot counters and the counter of bytes. */
     private static final int GAP = 8;
 
     private static final VarHandle COUNT = MethodHandles.arrayElementVarHandle(long[].class);
@@ -40,7 +44,8 @@ final class SlotCounters {
     /** Counts reads on the apply thread. */
     void ownRead(int slot, int count, long bytes) {
         int at = slot - first;
-        if (at >= 0 && at < size) { // A slot outside the range has just moved to another shard, and is not counted.
+        // If the slot is outside this object's range, it has just moved to another shard. Do not count the read.
+        if (at >= 0 && at < size) {
             add(ownReads, at, count);
             add(ownReads, size + GAP, bytes);
         }

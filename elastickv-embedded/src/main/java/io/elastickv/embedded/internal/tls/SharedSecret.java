@@ -55,9 +55,9 @@ public final class SharedSecret {
                 .generateSecret(
                         new PBEKeySpec(secret.toCharArray(), SUBJECT.getName().getBytes(UTF_8), ITERATIONS, KEY_BITS))
                 .getEncoded();
-        // The JDK cannot compute the public key for an existing private key, but only generates whole key pairs. To get
-        // the same pair on every node, give the generator a random source that returns the seed derived from the
-        // secret.
+        // The JDK cannot compute the public key for an existing private key. It can only generate a whole key pair from
+        // random bytes. To get the same pair on every node, give the KeyPairGenerator a SecureRandom that always
+        // returns the bytes derived from the secret.
         KeyPairGenerator generator = KeyPairGenerator.getInstance(ALGORITHM, "SunEC");
         generator.initialize(NamedParameterSpec.ED25519, new SecureRandom() {
             @Override

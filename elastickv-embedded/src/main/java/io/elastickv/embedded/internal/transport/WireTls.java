@@ -6,8 +6,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
 /**
- * Encrypts and decrypts the TLS records of a fast connection, in a buffer that all fast connections of an event loop
- * share. Must be used only on the loop's thread.
+ * Encrypts and decrypts the TLS records of a {@link Wire}, which is a connection that an event loop reads and writes
+ * directly. All such connections of one loop share a buffer for the records, so this class must be used only on the
+ * loop's thread.
  */
 final class WireTls {
     private final TlsSession session;
@@ -23,7 +24,8 @@ final class WireTls {
     }
 
     /**
-     * Encrypts {@code plain}. The result is valid only until the next read or write on any fast connection of the loop.
+     * Encrypts {@code plain}. The result is in a buffer that all connections of the event loop share, so it is valid
+     * only until the next read or write on any of them.
      */
     ByteBuffer encrypt(ByteBuffer plain) throws IOException {
         ByteBuffer records = loop.records().clear();

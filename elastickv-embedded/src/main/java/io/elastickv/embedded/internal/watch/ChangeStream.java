@@ -29,14 +29,15 @@ final class ChangeStream<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
     /**
-     * The time after which all polls are restarted, with one poll for each current shard. A poll is divided when its
-     * shard splits, but polls are never joined, so their number would otherwise only grow.
+     * The time after which all long polls are restarted, with one poll for each current shard. When a shard splits, its
+     * poll is divided in two, but polls are not joined when shards merge. Without a restart, the number of polls would
+     * only grow.
      */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * All polls are also restarted after this many polls have been divided. A merge moves slots in many chunks, and
-     * each chunk divides a poll.
+     * The number of poll divisions after which all long polls are restarted early. A poll is divided when some of its
+     * slots move to another shard. A shard merge moves slots in many chunks, so it causes many divisions.
      */
     private static final int REGROUP_DIVISIONS = 8;
 
@@ -55,7 +56,10 @@ final class ChangeStream<K, V> {
      */
     private @Nullable StateProgress state;
 
-    /** Identifies the current set of requests. Replacing the object discards the responses that are in flight. */
+    /**
+     * Identifies the current set of requests. Assigning a new object to this field makes the stream ignore the
+     * responses to all earlier requests.
+     */
     private volatile Object generation = new Object();
 
     private long generationNanos;
@@ -138,9 +142,9 @@ final class ChangeStream<K, V> {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
                 if (part.next().last() == reached) {
-                    // Request a large response if the subscriber consumed these changes in less time than the poll
-                    // took, because the polls then limit the throughput. For a slower subscriber, large responses would
-                    // only occupy memory.
+                    // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
+                    // is the bottleneck, so request a large response next. For a slower subscriber, a large response
+                    // would only occupy memory.
                     poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
                 }
                 markIfSynced();
@@ -167,8 +171,9 @@ final class ChangeStream<K, V> {
     }
 
     /**
-     * Returns the cursor to attach to an event. While the current entries are still being sent after a reset, the
-     * result is a cursor that causes another reset if a subscriber resumes from it.
+     * Returns the cursor to attach to an event, from which a subscriber can resume the watch. Between the RESET and
+     * SYNCED events, the subscriber has only some of the current entries. The result is then an empty cursor, and
+     * resuming from it causes another reset.
      */
     private Cursor shownCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
@@ -201,10 +206,10 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // Advance the cursor of the slots whose entries have not been sent yet, because those entries will
-                // include the changes up to the later cursor. This is correct only for slots whose keys are listed
-                // after the later cursor was obtained. An older key list would lack the keys that were created in
-                // between.
+                // For the slots whose entries have not been sent yet, advance the cursor to "later". Those entries are
+                // read afterwards, so they already reflect the skipped changes. Do so only for slots whose keys will be
+                // listed from now on. A key list that was read before "later" could lack keys that the skipped changes
+                // created.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);

@@ -2,7 +2,10 @@ package io.elastickv.redis.internal.acl;
 
 /** The kind of access to a key's value that a command requires or that a key pattern grants. */
 public enum Access {
-    /** Neither read nor write access, as for {@code EXISTS} and {@code STRLEN}. Any matching pattern is sufficient. */
+    /**
+     * Neither read nor write access, as for {@code EXISTS} and {@code STRLEN}. The user needs only a key pattern that
+     * matches the key, whichever access that pattern grants.
+     */
     NONE,
     /** The value is revealed to the client. */
     READ,

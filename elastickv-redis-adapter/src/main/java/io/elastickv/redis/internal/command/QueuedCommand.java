@@ -6,8 +6,8 @@ import io.elastickv.redis.internal.resp.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command queued in a transaction. The command may run several times, each time against a different view of the
- * store.
+ * A command that is queued between {@code MULTI} and {@code EXEC}. The command may run several times, for example when
+ * the transaction starts again after a conflict, and may see different data each time.
  */
 @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 record QueuedCommand(CommandSpec spec, byte[][] arguments, Bytes[] keys) {

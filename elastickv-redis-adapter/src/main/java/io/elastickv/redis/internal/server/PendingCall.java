@@ -54,8 +54,8 @@ final class PendingCall extends Call {
     boolean closeAfter;
 
     /**
-     * The reply, which is set once by the thread that completes the call. The event loop reads the reply after the call
-     * has been handed to the pipeline.
+     * The reply, which is set once by the thread that completes the call. That thread then passes the call to the
+     * connection's {@link CommandPipeline}, and only afterwards does the event loop read this field.
      */
     @Nullable
     Reply reply;
@@ -86,7 +86,10 @@ final class PendingCall extends Call {
         requestBytes += bytes;
     }
 
-    /** Releases the state that is not needed once the call has a reply, and returns the number of bytes released. */
+    /**
+     * Drops the call's arguments, keys and handler, which are not needed once the call has a reply. Returns the number
+     * of bytes that were accounted to the request.
+     */
     long release() {
         long released = requestBytes;
         requestBytes = 0;

@@ -40,7 +40,9 @@ public record Hello(
     private static final int VERSION = 1;
     private static final int MAX_SEEDS = 1024;
 
-    /** Returns a copy that is marked as storage-less, so that other nodes do not form a cluster with this node. */
+    /**
+     * Returns a copy in which {@code storageless} is true, so that other nodes do not form a cluster with this node.
+     */
     public Hello asGuest() {
         return new Hello(name, nodeId, true, address, shards, replicationFactor, seeds, layout);
     }

@@ -52,14 +52,14 @@ public final class Membership implements Greeting.Members {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     /**
-     * The time without a status message after which a member counts as gone. It is longer than it takes to receive a
-     * message from a running member, even just after this node has started.
+     * A member counts as gone if this node has received no status message from it for this long. A message from a
+     * running member arrives sooner, even just after this node has started.
      */
     private static final long GONE_MILLIS = 5_000;
 
     /**
-     * The time after startup from which this node's view of its connections is reliable. It is longer than a node takes
-     * to connect to the members that are up.
+     * How long this node must have been open before its list of reachable members is reliable. Connecting to all
+     * running members takes less time than this.
      */
     private static final long SETTLE_NANOS = 1_500_000_000L;
 
@@ -153,7 +153,7 @@ public final class Membership implements Greeting.Members {
         return members;
     }
 
-    /** Returns the node's memory reservations, or null if the node stores no data. */
+    /** Returns the object that reserves memory for new replicas on this node, or null if the node stores no data. */
     public @Nullable MemoryReservations reservations() {
         return reservations;
     }
@@ -162,7 +162,10 @@ public final class Membership implements Greeting.Members {
         return survivors;
     }
 
-    /** Returns this node's replicas and connections, for an operator who believes that a majority is lost. */
+    /**
+     * Returns a report of the replicas that this node has and the nodes that it can reach. An operator needs the report
+     * when a majority of a group's replicas seems to be lost.
+     */
     Survivors.Report survivorReport() {
         Long since = openSinceNanos;
         boolean settled = since != null && System.nanoTime() - since >= SETTLE_NANOS;
@@ -201,7 +204,8 @@ public final class Membership implements Greeting.Members {
             then.run();
             return;
         }
-        // Use the control thread, because the layout must be saved to disk before it is sent in the response.
+        // The sender may have a new data directory, which changes the cluster's layout. The changed layout must be
+        // saved to disk before the response includes it, so run on the control thread.
         threads.control(() -> {
             String live = peers.liveDirectory(hello.name());
             boolean heardOfFormer = live != null && live.equals(identities.nodeIdOf(hello.name()));
@@ -218,9 +222,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns whether this node can reach neither any initial member of its cluster nor a majority of any shard. All
-     * requests through the node fail in that state. The initial members may have abandoned the cluster without being
-     * able to notify this node.
+     * Returns whether this node is cut off: it can reach none of the nodes that formed the cluster, and no shard has a
+     * reachable majority of replicas. All requests through this node then fail. One possible cause is that the nodes
+     * that formed the cluster have abandoned it and could not notify this node.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();
@@ -233,7 +237,10 @@ public final class Membership implements Greeting.Members {
                         .allMatch(voters -> 2 * voters.stream().filter(away).count() >= voters.size());
     }
 
-    /** Merges the directory replacements that another node has reported. They may already be known. */
+    /**
+     * Takes another node's list of the members whose lost data directories were replaced by new ones, and merges it
+     * into this node's list. The two lists may overlap.
+     */
     void successions(List<DirectoryReplacement> successions) {
         threads.control(() -> {
             if (identities.mergeReplacements(successions)) {
@@ -243,7 +250,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Applies the member list of a catalog revision. Call it on the control thread.
+     * Updates this node's list of cluster members from one revision of the catalog, which holds the cluster's metadata.
+     * Must be called on the control thread.
      *
      * @return the resulting layout, or null if the cluster has not formed yet
      */
@@ -258,7 +266,10 @@ public final class Membership implements Greeting.Members {
         }
     }
 
-    /** Handles a report that {@code node} has a replica of the shard but knows no leader. Reports are repeated. */
+    /**
+     * Handles a report that {@code node} has a replica of the shard but knows no leader. The same report may arrive
+     * many times.
+     */
     void leaderless(String node, int shard) {
         gone.leaderless(node, shard);
         changes.leaderless(node, shard);
@@ -334,7 +345,9 @@ public final class Membership implements Greeting.Members {
         String directoryNow = identities.nodeIdOf(self);
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
-            return; // The node is not open, or the cluster has given up its directory, whose data may still be needed.
+            // Either the node is not open, or the cluster has replaced this node's data directory with another one.
+            // Change nothing, because the data in the replaced directory may still be needed.
+            return;
         }
         if (openSinceNanos == null) {
             openSinceNanos = System.nanoTime();
@@ -357,9 +370,9 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Forgets the member lists of shards that were merged into other shards. Otherwise the former members would still
-     * appear to hold replicas and could never leave the cluster. A member list is kept as long as this node has a
-     * replica of the shard or another node mentions the shard in its status.
+     * Forgets the member lists of shards that no longer exist because they were merged into other shards. Otherwise the
+     * listed nodes would still appear to hold replicas and could never leave the cluster. A shard's list is forgotten
+     * only once this node has no replica of the shard and no other node mentions the shard in its status messages.
      */
     private void forgetGone(CatalogState catalog) {
         for (int group : catalog.orphans(members.all().keySet())) {
@@ -371,8 +384,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns the reason why this node is not fully operational, or null if it is. Either a shard has no known leader,
-     * or the node is still rebuilding the replicas of a lost data directory.
+     * Returns null if this node is fully operational, and otherwise the reason. There are two possible reasons: a shard
+     * has no known leader, or this node has lost its data directory and is still rebuilding its replicas.
      *
      * @param shards the shards as this node sees them
      * @param revision this node's catalog revision

@@ -17,9 +17,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
- * there are no writes. Replicas change their sessions only by applying log entries, so this class proposes an entry. It
- * does so once to set the limits, as soon as all members support the command, and again whenever sessions have become
- * idle. Thread-safe.
+ * there are no writes. Thread-safe.
+ *
+ * <p>Replicas change their sessions only by applying log entries, so this class proposes an entry that sets the limits
+ * and expires the idle sessions. It proposes the first such entry as soon as all members run a release that can apply
+ * it, and another one whenever sessions have become idle.
  */
 public final class SessionKeeper {
 
@@ -47,7 +49,10 @@ public final class SessionKeeper {
         threads.every(POLL_MILLIS, this::poll);
     }
 
-    /** Checks each shard that this node leads, and proposes an entry if the shard needs one. */
+    /**
+     * Proposes a log entry for each shard that this node leads, if the shard's session limits must be set or its idle
+     * sessions must expire.
+     */
     void poll() {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
             return;

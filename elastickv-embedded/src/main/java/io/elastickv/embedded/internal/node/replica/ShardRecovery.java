@@ -37,10 +37,10 @@ import org.slf4j.LoggerFactory;
  * <p>If no checkpoint is usable, the replica's state is lost. The replica then keeps its log and its vote, and fetches
  * a snapshot from the leader. If the replica is the only member of its group, recovery fails instead.
  *
- * <p>A shard that was split off starts from the state that its parent had at the split. The parent is recovered first.
- * If replaying the parent's log reaches the split, the state machine that is passed to this class already contains the
- * child's initial state. Recovery then loads checkpoints and replays the log as for any other shard. See
- * {@link SplitHost}.
+ * <p>A split creates a child shard, which starts from the state that its parent shard had at the split. The parent is
+ * recovered first. If the replay of the parent's log includes the split entry, that replay creates the child's state
+ * machine with its initial state, and this class receives that state machine. The child's recovery then loads
+ * checkpoints and replays the log as for any other shard. See {@link SplitHost}.
  *
  * <p>Recovery may run on any thread that may block. Different groups may be recovered concurrently.
  */
@@ -68,7 +68,8 @@ public final class ShardRecovery {
     private final CheckpointDirectory checkpoints;
     private final ShardStateMachine machine;
     /**
-     * The index of the split in the parent's log if the state machine was handed over by that split, and 0 otherwise.
+     * If this shard's state machine was created by splitting a parent shard, the index of the split entry in the
+     * parent's log. If the state machine started empty, 0.
      */
     private final long splitIndex;
 
@@ -111,9 +112,9 @@ public final class ShardRecovery {
     }
 
     /**
-     * Returns the starting state of a child replica that was just split off and has never written anything on this
-     * node. Does not wait for the disk: the replica's later writes follow its initial records in the node's log, so
-     * those records become durable first.
+     * Returns the starting state of a replica whose shard was just created by a split, and which has never written
+     * anything on this node. Submits the replica's initial log records without waiting for the disk. Waiting is
+     * unnecessary, because the node's log makes those records durable before any later write of the replica.
      *
      * @param initial the members of the group before the first log entry
      * @param machine the state machine that the split handed over
@@ -144,7 +145,8 @@ public final class ShardRecovery {
      */
     static void forget(int group, NodeLog log, long upToTerm) {
         Waiting all = new Waiting();
-        // Use a single batch, which is atomic in a crash, so that the vote is not lost with the rest.
+        // Removing the group also removes its term and vote. Write them again in the same batch, which is atomic, so
+        // that a crash cannot lose them.
         all.batch.addRemoved(group).add(group, log.group(group).hardState()).addMemoryLost(group, upToTerm);
         submit(group, log, all);
     }
@@ -153,9 +155,10 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>The former members have not agreed to this change and must never accept messages from the replica, so the
-     * replica needs a new identity. The replica is also marked as possibly lacking acknowledged entries, so that it
-     * records the data loss in the log during its first term.
+     * <p>The other members have not agreed to their removal and must never accept messages from this replica again, so
+     * the replica needs a new member ID. They may also have committed entries that this replica lacks. This method
+     * therefore marks the replica's log as possibly incomplete, which makes the replica record the data loss in the log
+     * during its first term as the leader.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -169,8 +172,9 @@ public final class ShardRecovery {
     }
 
     /**
-     * Returns the vote with which all replicas of a split-off shard start. The split entry assigns the child's first
-     * term to one of these replicas (ADR 0017).
+     * Returns the term and vote with which every replica of a shard starts after a split has created the shard. All
+     * replicas start with a vote for the first voter in {@code initial}, because the split entry assigns the first term
+     * to that replica without an election (ADR 0017).
      */
     private static HardState initialVote(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));
@@ -188,9 +192,9 @@ public final class ShardRecovery {
         }
         Waiting missing = new Waiting();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
-            // The log does not contain the last entry that the state includes. The state was fetched from another
-            // replica or handed over by a split, and the process ended before the log was updated. Make the log
-            // continue from that state.
+            // The state machine is ahead of the log: the log lacks the last applied entry. This happens if the state
+            // came from another replica's snapshot or from a split, and the process ended before the log was updated.
+            // Make the log continue after the last applied entry.
             missing.batch.addBase(group, applied, appliedTerm);
         }
         if (splitIndex > 0
@@ -255,7 +259,7 @@ public final class ShardRecovery {
             } catch (IOException | RuntimeException e) {
                 Optional<String> advice = FileErrors.advice(e);
                 if (advice.isPresent()) {
-                    // The error comes from the environment, and the checkpoint itself is not damaged. Fail the
+                    // The checkpoint is not damaged, but a problem on this machine prevents reading it. Fail the
                     // recovery, because the replica must not continue as if it had lost its state.
                     throw new IllegalStateException(
                             GroupName.of(group) + ": a checkpoint cannot be read: " + e.getMessage() + ". "
@@ -283,7 +287,7 @@ public final class ShardRecovery {
         return term;
     }
 
-    /** Returns the members as of the entry before the first entry in the log. */
+    /** Returns the members that the group had just before the oldest entry that is still in the log. */
     private Configuration configuration(@Nullable CheckpointManifest loaded, Configuration initial) {
         long before = log.firstIndex() - 1;
         if (before == 0 || before == splitIndex) {
@@ -295,17 +299,18 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // No checkpoint was taken exactly at the start of the log, so use the members as of the loaded checkpoint,
-        // which is later. This is safe because the entries up to that checkpoint are committed. The log is never rolled
-        // back to a point at which the earlier members would apply.
+        // No checkpoint was taken exactly at the start of the log, so the members at that point are unknown. Use the
+        // members as of the loaded checkpoint, which is later. Raft would need the earlier members only if it discarded
+        // entries that this checkpoint covers. That never happens, because those entries are committed.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
     /**
-     * Returns the group's members as of the checkpoint at {@code index}. A checkpoint that was fetched from another
-     * replica contains no members if that replica did not know them. In that case, the other replica had seen no
-     * membership change since the beginning of the log. The members from an earlier checkpoint, or else the initial
-     * members, therefore still apply.
+     * Returns the group's members as of the checkpoint at {@code index}. If that checkpoint lists no members, returns
+     * those of the newest earlier checkpoint that lists any, or else {@code initial}.
+     *
+     * <p>A checkpoint lists no members if it was fetched from a replica that did not know them. Such a replica had seen
+     * no membership change since the beginning of the log, so the earlier members still apply.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {
@@ -381,7 +386,7 @@ public final class ShardRecovery {
     private static void submit(int group, NodeLog log, Waiting waiting) {
         log.submit(waiting.batch);
         while (log.isStepped() && !waiting.done.isDone() && log.step()) {
-            // A simulated log has no writer thread, so drive it until the batch is written.
+            // In a simulation, the log has no writer thread. Call step() until the batch is written.
         }
         try {
             waiting.done.join();

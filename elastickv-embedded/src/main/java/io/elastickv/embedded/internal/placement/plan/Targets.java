@@ -80,7 +80,10 @@ final class Targets {
         return chosen;
     }
 
-    /** Returns how full a node is, as the sum of its replica count and its load, each relative to the mean. */
+    /**
+     * Returns how full a node is: its replica count divided by the mean replica count, plus its load divided by the
+     * mean load.
+     */
     double fill(int node) {
         double byCount = nodes.replicas[node] / meanReplicas;
         return planning.loaded ? byCount + nodes.load[node] / planning.meanLoad : byCount;
@@ -88,7 +91,8 @@ final class Targets {
 
     /** Returns whether the node is eligible for a replica of the shard. */
     boolean fits(int shard, int node, long size) {
-        // The disk needs twice the size, because the next checkpoint is written before the fetched snapshot is deleted.
+        // The free disk space must be twice the shard's size, because a new replica writes its next checkpoint before
+        // it deletes the snapshot that it fetched from another replica.
         return nodes.hostable[node]
                 && nodes.freeBytes[node] / 2 >= size
                 && !shards.isOn(shard, node)
@@ -104,7 +108,8 @@ final class Targets {
     }
 
     /**
-     * Returns the number of the shard's replicas in a zone, excluding lost replicas and the replica on {@code leaving}.
+     * Returns the number of the shard's replicas in a zone. Does not count replicas on lost nodes or on the node
+     * {@code leaving}.
      */
     int inZone(int shard, int zone, int leaving) {
         int count = 0;

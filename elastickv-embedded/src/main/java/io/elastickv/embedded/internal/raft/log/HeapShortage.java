@@ -16,7 +16,7 @@ final class HeapShortage {
     private static final Logger LOG = LoggerFactory.getLogger(HeapShortage.class);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** An amount of memory that is more than enough to create the next segment. */
+    /** An amount of memory that is more than enough to create the log's next segment file. */
     private static final int SOME_BYTES = 256 << 10;
 
     private final String node;

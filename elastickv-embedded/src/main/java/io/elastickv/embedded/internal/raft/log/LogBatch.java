@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * atomically and in the order in which they were added.
  *
  * <p>One thread builds the batch and passes it to {@link NodeLog#submit} once. The batch must not be modified
- * afterwards. The log owns the payloads until the completion is called.
+ * afterwards. The log owns the entries' payloads until it calls the batch's {@link Completion}.
  */
 public final class LogBatch {
 
@@ -20,8 +20,8 @@ public final class LogBatch {
      * Receives the outcome of a batch. This callback is called on the thread that wrote the batch, which is either the
      * log's writer thread or a caller of {@link NodeLog#commitHere}. An implementation must not block or throw.
      *
-     * <p>The callback is normally called exactly once. If an implementation runs out of memory, it may throw an
-     * {@link OutOfMemoryError}, provided that it has had no other effect. The callback is then called again.
+     * <p>The callback is normally called exactly once. The exception is a callback that runs out of memory before it
+     * has had any effect. It may throw the {@link OutOfMemoryError}, and is then called again.
      */
     public interface Completion {
 
@@ -53,8 +53,8 @@ public final class LogBatch {
     private boolean submitted;
 
     /**
-     * The group of each record, or null for a node record. Only the holder of the {@link WriterRole} accesses this
-     * field and the following fields.
+     * For each record, the log of its group, or null if the record belongs to the node as a whole. Only the thread that
+     * holds the {@link WriterRole} accesses this field and the fields below it.
      */
     @Nullable
     GroupLog[] groups = new @Nullable GroupLog[0];
@@ -62,7 +62,8 @@ public final class LogBatch {
     /** The number of records that have passed validation. */
     int accepted;
     /**
-     * The number of records that are visible in their groups. {@link #position} is the log position of the next record.
+     * The number of this batch's records that readers of the groups' logs can already see. {@link #position} is the
+     * position in the node's log of the first record that they cannot see yet.
      */
     int published;
 
@@ -92,8 +93,8 @@ public final class LogBatch {
     /** Adds an entry of a group. The entry replaces any existing entries from its index onward. */
     public LogBatch add(int groupId, LogEntry entry) {
         append(groupId, entry, entry.payload().length);
-        // A configuration entry is synced in every durability mode. A member that lost the entry in a crash might
-        // consider itself the only voter again and become a second leader.
+        // A configuration entry is synced in every durability mode. If a group's only voter added members and then lost
+        // that entry in a crash, it could consider itself the only voter again and become a second leader.
         mustSync |= entry.kind() == EntryKind.CONFIGURATION;
         return this;
     }
@@ -116,9 +117,9 @@ public final class LogBatch {
      * entries. The last compacted index is called the base. The group's commit index is raised to at least
      * {@code index}. The record has no effect if the log is already compacted up to {@code index}.
      *
-     * <p>If the log contains the entry with the given index and term, the later entries are kept. Otherwise the
-     * checkpoint is a snapshot from another replica. All entries are then discarded, and the log continues after
-     * {@code index}.
+     * <p>If the log contains an entry at {@code index} whose term is {@code term}, the later entries are kept. If it
+     * does not, the checkpoint must have come from another replica. All entries are then discarded, and the log
+     * continues after {@code index}.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -148,15 +149,18 @@ public final class LogBatch {
     }
 
     /**
-     * Adds a record which states that the replica has recovered all entries that it may have acknowledged. The record
-     * has no effect unless {@link GroupLog#memoryLost} is true.
+     * Adds a record which states that a replica that may have lost acknowledged entries now has all of them again. The
+     * record has no effect unless {@link GroupLog#memoryLost} is true.
      */
     public LogBatch addMemoryRecovered(int groupId) {
         append(groupId, Control.MEMORY_RECOVERED, 0);
         return this;
     }
 
-    /** The record of {@link #addBase}. The writer determines whether the record replaces all entries. */
+    /**
+     * The log compaction record that {@link #addBase} adds. The thread that writes the batch sets {@code replacesAll}
+     * if all of the group's entries must be discarded, including those after {@code index}.
+     */
     static final class Base {
         final long index;
         final long term;
@@ -178,9 +182,9 @@ public final class LogBatch {
     record MemoryLost(long upToTerm) {}
 
     /**
-     * A record that belongs to the node and not to a group. The record either names the oldest segment that is still
-     * needed ({@link LogFormat#RECORD_START}), or states that the log was opened, was closed or continues in another
-     * segment ({@link LogFormat#RECORD_MARK}).
+     * A record that belongs to the node and not to a group. It has one of two kinds. {@link LogFormat#RECORD_START}
+     * names the oldest segment file of the log that is still needed. {@link LogFormat#RECORD_MARK} states that the log
+     * was opened, was closed or continues in another segment file.
      */
     record NodeRecord(byte kind, byte code, long index, String text) {}
 
