@@ -115,8 +115,8 @@ final class ClosedLoop {
     }
 
     /**
-     * Stops the loop, waits for the operations in flight and returns the number of failed operations. The result is one
-     * higher if some operations have not completed after a minute.
+     * Stops the loop, waits for the operations in flight and returns the number of failed operations. If any operations
+     * are still in flight after a minute, they together count as one more failure.
      */
     long stopAndCountFailed() throws InterruptedException {
         stop();
@@ -147,8 +147,8 @@ final class ClosedLoop {
     private final class Lane {
 
         /**
-         * The number of operations that are due to be started. If operations complete immediately, this counter lets a
-         * loop start the next operation, instead of a recursive call.
+         * The number of operations that are due to be started. If an operation completes immediately, its callback only
+         * increments this counter, and a loop starts the next operation. This avoids recursion.
          */
         private final AtomicInteger due = new AtomicInteger();
 

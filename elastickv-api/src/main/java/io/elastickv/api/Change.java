@@ -33,8 +33,8 @@ public record Change<K, V>(
         EXPIRE,
         /**
          * Changes may have been missed, so the subscriber must discard the state that it built from earlier events. The
-         * current state follows as {@code PUT} events, mixed with the changes that happen in the meantime, and ends
-         * with {@code SYNCED}.
+         * current values of the watched keys follow as {@code PUT} events, mixed with the changes that happen in the
+         * meantime. A {@code SYNCED} event then signals that all current values have been delivered.
          */
         RESET,
         /** All current values of the watched keys, which are sent after a {@code RESET}, have been delivered. */

@@ -16,8 +16,8 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>A request for permits first joins a queue that is stored in the cluster. If the request cannot join the queue
- * within the node's request timeout, the method throws {@link NotAppliedException}. After joining the queue, the
- * request keeps waiting even while the cluster is unavailable.
+ * within the node's request timeout, the acquiring method throws {@link NotAppliedException}. After joining the queue,
+ * the request keeps waiting even while the cluster is unavailable.
  */
 public interface DistributedSemaphore {
     /**
@@ -54,8 +54,8 @@ public interface DistributedSemaphore {
 
     /**
      * Acquires the given number of permits if they become available within the waiting time. If the cluster is slow,
-     * this method may take up to one second longer. With a waiting time of zero, the request succeeds only if the
-     * permits are free and no other request is waiting.
+     * this method may return up to one second after the waiting time has ended. With a waiting time of zero, the
+     * request succeeds only if the permits are free and no other request is waiting.
      *
      * @param permits the number of permits to acquire
      * @param wait the time to wait

@@ -1,8 +1,8 @@
 package io.elastickv.api;
 
 /**
- * A position in the changes of a {@link Watch}. A cursor is immutable and can be used on any node, but only with a
- * watch on the same keys.
+ * A position in the stream of changes that a {@link Watch} delivers. A cursor is immutable and can be used on any node,
+ * but only with a watch on the same keys as the watch that produced it.
  *
  * <pre>{@code
  * String saved = change.cursor().text();
@@ -12,7 +12,8 @@ package io.elastickv.api;
  */
 public interface WatchCursor {
     /**
-     * Returns the cursor as ASCII text. Store the text together with the result of processing the event.
+     * Returns the cursor as ASCII text. To resume after an event later, store the text of the event's cursor together
+     * with the result of processing that event.
      *
      * @return the text, which {@link #of} accepts
      */

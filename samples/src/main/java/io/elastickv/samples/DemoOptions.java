@@ -233,7 +233,7 @@ final class DemoOptions {
     @Nullable
     String password() {
         // Read the environment variable directly instead of declaring it as a picocli default value. Picocli would
-        // expand any ${...} text inside the password, which could leave the adapter without a password.
+        // expand any ${...} text inside the password, which could leave the Redis adapter without a password.
         return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 

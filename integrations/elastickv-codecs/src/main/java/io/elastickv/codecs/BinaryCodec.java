@@ -5,9 +5,11 @@ import io.elastickv.api.Codec;
 import java.util.function.Function;
 
 /**
- * A codec for a binary format. The codec decodes each value that it has encoded, and rejects the value if decoding
- * fails. The codec also logs a warning if braces in encoded keys accidentally act as a hash tag and put the keys into
- * one slot.
+ * A codec for a binary format. After encoding a value, the codec checks that the bytes can be decoded, and rejects the
+ * value if they cannot.
+ *
+ * <p>If an encoded key happens to contain braces, the bytes between them act as a hash tag, which alone determines the
+ * key's slot. The codec logs a warning if this puts the keys into one slot.
  */
 final class BinaryCodec<T> implements Codec<T> {
     private final String typeName;
@@ -37,8 +39,8 @@ final class BinaryCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without checking that the key can be decoded. Entries may already be stored under such a key, and
-     * rejecting the key would make those entries unreachable.
+     * Encodes a key without checking that the key can be decoded. Entries may already be stored under a key that cannot
+     * be decoded, and rejecting that key would make them unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {

@@ -19,18 +19,19 @@ import io.elastickv.api.Codecs;
  * Codec<List<User>> users = JsonCodecs.of(new TypeReference<List<User>>() {});
  * }</pre>
  *
- * <p>A codec reads each encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable or
- * differs from the original. With a custom mapper, the codec compares only the classes of the objects, because the
- * mapper may change values on purpose.
+ * <p>After encoding a value, a codec decodes it again as a check. The codec throws {@link IllegalArgumentException} if
+ * decoding fails or the decoded value differs from the original. A custom mapper may change values on purpose, so a
+ * codec with such a mapper checks only that the decoded objects have the same classes as the originals.
  *
- * <p>For the keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ * <p>If the codec encodes the keys of a new map, wrap it in {@link Codecs#withoutHashTag}. Otherwise, braces in the
+ * JSON act as a hash tag, so only the text between them determines a key's slot.
  */
 public final class JsonCodecs {
     private static final JsonClasses DEFAULT = new JsonClasses(mapperBuilder().build(), true);
 
     private JsonCodecs() {}
     /**
-     * Returns a codec with the default settings. The codec is the same as that of {@link Codecs#json}.
+     * Returns a codec with the default settings. {@link Codecs#json} returns the same kind of codec.
      *
      * @param <T> the type of the objects
      * @param type the class of the objects
@@ -61,8 +62,8 @@ public final class JsonCodecs {
         return new JsonCodec<>(new JsonClasses(mapper, false), mapper.constructType(type));
     }
     /**
-     * Returns a codec for a generic type that uses a custom mapper. The codec does not change the mapper's
-     * configuration.
+     * Returns a codec that uses a custom mapper to store objects of a generic type. The codec does not change the
+     * mapper's configuration.
      *
      * @param <T> the type of the objects
      * @param mapper the mapper that writes and reads the JSON

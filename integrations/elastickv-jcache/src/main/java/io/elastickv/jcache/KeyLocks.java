@@ -18,10 +18,11 @@ import java.util.function.Function;
 import javax.cache.CacheException;
 
 /**
- * Provides a lock for each cache key, so that the writes to a key run one at a time. If the cache uses write-through,
- * the locks are cluster-wide. Otherwise, they are local to one open cache instance. The locks only ensure that the
- * cache writer and synchronous listeners are called in the order of the writes. Each cache operation would be atomic
- * even without the locks.
+ * Provides a lock for each cache key, so that the writes to a key run one at a time. Each cache operation would be
+ * atomic even without the locks. Their only purpose is that the application's {@code CacheWriter} and synchronous
+ * listeners are called in the order of the writes.
+ *
+ * <p>If the cache uses write-through, the locks are cluster-wide. Otherwise, they are local to one open cache instance.
  */
 final class KeyLocks {
     private record Shared(Lock lock, int users) {}

@@ -105,9 +105,11 @@ public final class ObservedStores {
     }
 
     /**
-     * Returns a future that completes like {@code call}, after the observation has been stopped. The caller's stages
-     * are therefore not timed. The result is a new future rather than a dependent stage, because a dependent stage
-     * would wrap the exception in a {@link CompletionException}.
+     * Returns a future that gets the result or exception of {@code call}, but only after the observation has been
+     * stopped. Stages that the caller attaches to the future therefore do not count toward the observed time.
+     *
+     * <p>This method completes a new future instead of returning the result of {@code call.whenComplete}, which would
+     * wrap the exception in a {@link CompletionException}.
      */
     private static <T> CompletableFuture<T> whenStopped(CompletableFuture<T> call, Observation observation) {
         CompletableFuture<T> result = new CompletableFuture<>();

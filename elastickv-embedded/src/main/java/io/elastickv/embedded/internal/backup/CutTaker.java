@@ -25,19 +25,21 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Every shard leader is asked to freeze. A frozen leader has applied every write that it has acknowledged, and holds
  * a snapshot of the resulting state. It acknowledges no further write until it is released. The leaders are released
- * only after the last leader has reported that it is frozen, so the snapshots together show the cluster at that
- * instant. If write B started after write A was acknowledged, the cut contains neither write, only A, or both.
+ * only after the last leader has reported that it is frozen, so there is an instant at which all are frozen. The
+ * snapshots together show the cluster at that instant. If they contain a write, they also contain every write that was
+ * acknowledged before that write started.
  *
- * <p>Two events could make the cut inconsistent, and each leader checks for both when it is asked to resume writes.
- * First, the leader may already have resumed writes because its freeze timed out. Second, another leader may have been
- * elected without this leader knowing it. To detect a new leader, the leader runs a ReadIndex round after all shards
- * were frozen, as it does for a linearizable read.
+ * <p>Two events could make the snapshot inconsistent, and each leader checks for both when it is asked to resume
+ * writes. First, the leader may already have resumed writes because its freeze timed out. Second, the leader may have
+ * been replaced without knowing it. To rule that out, it confirms its leadership with a ReadIndex round, as for a
+ * linearizable read. This round starts after all shards have been frozen.
  *
- * <p>A concurrent split or merge cannot corrupt the cut, because the cut is accepted only if the frozen shards together
- * own every slot exactly once.
+ * <p>A concurrent split or merge cannot make the snapshot inconsistent, because the snapshot is accepted only if each
+ * slot is owned by exactly one of the frozen shards.
  *
- * <p>No leader is frozen until all leaders have shown that they can reach a majority. Otherwise, one shard without a
- * majority would make every attempt fail, and each attempt would pause the writes of the other shards.
+ * <p>No leader is asked to freeze (pause its writes) until every shard's leader has shown that it can reach a majority.
+ * Otherwise, one shard without a majority would make every attempt to take the snapshot fail, and each attempt would
+ * needlessly pause the writes of the other shards.
  */
 final class CutTaker {
 
@@ -197,8 +199,9 @@ final class CutTaker {
     }
 
     /**
-     * Returns whether the frozen shards own every slot exactly once. A shard may have split, gained slots or lost slots
-     * since this node last updated its routes. A shard's slots cannot change while the shard is frozen.
+     * Returns whether each slot is owned by exactly one of the frozen shards. The check is needed because this node's
+     * list of shards may be outdated: a shard may since have split, gained slots or lost slots. The result stays valid
+     * while the shards are frozen, because a frozen shard's slots cannot change.
      */
     private boolean coversEverySlotOnce(Map<ShardRoute, Standing> frozen) {
         int[] owners = new int[KeySlot.COUNT];

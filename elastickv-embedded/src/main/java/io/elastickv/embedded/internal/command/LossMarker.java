@@ -3,9 +3,10 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Marks that committed entries before this entry may have been lost (ADR 0033). So that the versions of the lost writes
- * are not assigned again, later versions are derived from the time {@code millis}. All watches receive a reset, because
- * they may have seen lost changes. The result is {@link CommandResult.Done}.
+ * A log entry that marks that earlier committed entries may have been lost (ADR 0033). Applying it raises the shard's
+ * counter for key versions to a value derived from the time {@code millis}, so that no new write gets the version of a
+ * lost write. All watches are told to reload the current state, because they may have seen changes that are now lost.
+ * The command's result is {@link CommandResult.Done}.
  */
 public record LossMarker(long millis) implements Command.OnShard {
     @Override

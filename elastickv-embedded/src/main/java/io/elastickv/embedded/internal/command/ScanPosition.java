@@ -4,11 +4,12 @@ import java.util.zip.CRC32C;
 
 /**
  * A position in the scan order. Keys are ordered by slot and then by a hash of the key, so the order is the same on
- * every replica regardless of its storage layout. A page never ends between two keys that have the same slot and hash.
+ * every replica regardless of its storage layout. A scan returns its keys in pages, and a page never ends between two
+ * keys that have the same slot and hash.
  *
  * <p>A cursor packs a position into one number. From the most significant bit down, it holds the slot (14 bits), the
- * hash (24 bits) and the scan ID (15 bits). Cursors are below 2^53 because some Redis clients store them as
- * floating-point numbers.
+ * key's hash (24 bits) and a random ID that identifies the scan (15 bits). Cursors are below 2^53 because some Redis
+ * clients store them as floating-point numbers.
  *
  * @param hash the key hash; not negative
  * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends, or 0

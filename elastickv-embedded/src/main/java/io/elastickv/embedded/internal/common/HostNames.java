@@ -16,9 +16,9 @@ import java.util.Locale;
  */
 public final class HostNames {
     /**
-     * The number of letters whose case is varied. Six letters give 64 capitalizations, each of which is used for one
-     * second. A capitalization therefore repeats only after its 30-second cache entry has expired, and the number of
-     * cache entries stays small.
+     * The number of letters in a host name whose case is varied to bypass the JVM's DNS cache. Six letters give 64
+     * capitalizations, each of which is used for one second. That is enough for a capitalization's 30-second cache
+     * entry to expire before it is used again, and few enough to keep the cache small.
      */
     private static final int VARIED_LETTERS = 6;
 
@@ -43,15 +43,19 @@ public final class HostNames {
     }
 
     /**
-     * Returns whether the name has so few letters that its capitalizations would repeat within the 30 seconds for which
-     * the JVM caches an answer. Returns false for IP addresses, which need no lookup.
+     * Returns whether the name has too few letters to bypass the JVM's DNS cache by changing its capitalization every
+     * second. The capitalizations of such a name would repeat within the 30 seconds for which the JVM caches an answer.
+     * Returns false for IP addresses, which need no lookup.
      */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();
         return letters > 0 && letters < 5 && host.indexOf(':') < 0;
     }
 
-    /** Returns false if the JVM does not use DNS, or if the runtime image lacks the JDK's DNS client. */
+    /**
+     * Returns whether this class may query the name servers itself. It may not if the JVM is configured to use a hosts
+     * file instead of DNS, or if the runtime image lacks the JDK's DNS client.
+     */
     private static boolean canQueryDirectly() {
         return System.getProperty("jdk.net.hosts.file") == null
                 && ModuleLayer.boot().findModule("jdk.naming.dns").isPresent();

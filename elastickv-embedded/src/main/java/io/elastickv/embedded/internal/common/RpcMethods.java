@@ -30,19 +30,25 @@ public final class RpcMethods {
     /** Asks which slots a shard owns. */
     public static final int OWNERSHIP = 8;
 
-    /** Asks the source shard of a merge how many slots it can move in one chunk. */
+    /** Asks the source shard of a merge how many of its slots it can move to the target shard in one step. */
     public static final int MERGE_MEASURE = 9;
 
-    /** Asks the source shard of a merge to stop serving the slots of the next chunk and to hand them over. */
+    /**
+     * Asks the source shard of a merge to stop serving the slots that move next, and to set their data aside for the
+     * target shard.
+     */
     public static final int MERGE_GIVE = 10;
 
-    /** Asks the source shard of a merge to send its merge chunk to the target shard. */
+    /**
+     * Asks the source shard of a merge to send the target shard the data of the slots that the source has stopped
+     * serving.
+     */
     public static final int MERGE_ABSORB = 11;
 
     /** Delivers a merge chunk to the target shard of a merge. */
     public static final int MERGE_TAKE_IN = 12;
 
-    /** Asks the source shard of a merge to delete a merge chunk that has been delivered. */
+    /** Asks the source shard of a merge to delete its copy of the data that it has delivered to the target shard. */
     public static final int MERGE_DROP = 13;
 
     /** Asks a node to delete its replica of a shard that no longer exists. */
@@ -58,15 +64,18 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Makes a shard reject any pending split or slot handover that expects a given epoch, which is the version of the
-     * shard's slot assignment.
+     * Makes a shard reject any pending request to split or to give slots away, if that request expects the given epoch.
+     * The epoch is the version of the shard's slot assignment.
      */
     public static final int FENCE_EPOCH = 18;
 
     /** Announces that the calling node is closing. */
     public static final int LEAVING = 19;
 
-    /** Asks a node for its replicas, the ends of their logs and the node's connections. */
+    /**
+     * Asks a node which replicas it has, where the log of each replica ends, and which members the node is connected
+     * to.
+     */
     public static final int SURVIVING_REPLICAS = 20;
 
     /** Makes a replica continue as the only member of a group that has lost its majority. */

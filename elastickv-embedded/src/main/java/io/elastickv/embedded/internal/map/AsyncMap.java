@@ -239,9 +239,10 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     /**
-     * Applies a function to a key's value. The first attempt is optimistic and takes no place in a queue, so that a
-     * slow function does not delay other callers. After a conflict with another write, the update waits for its turn in
-     * this node's queue for the key.
+     * Applies a function to a key's value. If no other update of the key is queued on this node, the first attempt
+     * takes no place in the queue, so that a slow function does not delay other callers. That attempt writes only if
+     * the value has not changed since it was read. If the value has changed, or if other updates are already queued,
+     * this update waits for its turn in the queue.
      */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
         long deadlineNanos = store.deadlineNanos();

@@ -6,17 +6,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Enforces the maximum size of one map on this node. The keeper counts the entries soon after this node writes to the
- * map, starts eviction if necessary, and delays writers that are faster than eviction. Between two counts, the keeper
- * assumes that each write has added an entry. Thread-safe.
+ * Enforces the maximum size of one map. Each node that writes to the map has its own instance. Soon after this node
+ * writes, the instance counts the map's entries and starts eviction if necessary. It delays writers that add entries
+ * faster than eviction removes them. Between two counts, it assumes that each write has added an entry. Thread-safe.
  */
 final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
 
     /**
-     * The minimum number of entries by which the map may appear to exceed its bound before writers must wait. Every
-     * write is assumed to add an entry until the map is counted again. With a smaller margin, even writers that only
-     * replace entries would have to wait for those counts.
+     * The lower limit for {@link #slack}, the number of entries by which the map may appear to exceed its maximum size
+     * before writers must wait. Every write is assumed to add an entry until the map's entries are counted again. With
+     * a smaller limit, even writers that only replace entries would have to wait for the next count.
      */
     private static final long LEAST_SLACK = 1_000;
 
@@ -27,8 +27,8 @@ final class SizeKeeper {
     private static final long WAITING_PAUSE_NANOS = 10_000_000L;
 
     /**
-     * The length of the pause between two counts of the map's entries, as a multiple of the time that the first count
-     * took.
+     * Determines the pause after a count of the map's entries: the time that the count took is multiplied by this
+     * factor.
      */
     private static final int PAUSES = 9;
 
@@ -44,7 +44,7 @@ final class SizeKeeper {
     private final Eviction eviction;
     private final Consumer<SizeKeeper> onIdle;
 
-    /** The number of entries by which this node may let the map exceed its bound. */
+    /** The number of entries by which the map may exceed its maximum size before writers on this node must wait. */
     private final long slack;
 
     // Guarded by this.
@@ -77,9 +77,9 @@ final class SizeKeeper {
     }
 
     /**
-     * Returns whether the map's entries should be counted at once. Counting starts when the estimated excess reaches
-     * half of the amount at which writers must wait. If the map turns out to be within its bound, the writers then do
-     * not have to wait at all.
+     * Returns whether the map's entries should be counted at once. This is the case when the map is estimated to exceed
+     * its maximum size by half of {@link #slack}. Writers must wait only at the full {@code slack}, so an early count
+     * can spare them the wait if the estimate was too high.
      */
     private boolean isUrgent() {
         return !failing && excess + uncounted >= slack / 2;
@@ -122,8 +122,8 @@ final class SizeKeeper {
     private record Look(long size, long removed, long countNanos) {}
 
     /**
-     * Records the result of a count. Returns the future that the caller must complete, outside the lock, to wake the
-     * waiting writers.
+     * Records the result of counting the map's entries. Returns a future that the caller must complete, after releasing
+     * this object's monitor, to wake the waiting writers.
      */
     private synchronized CompletableFuture<Boolean> looked(long counted, Look look) {
         failing = false;

@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers queries, concurrently with the apply thread.
  *
- * <p>Expiry is judged by the log time, which is the latest timestamp in the applied log entries. A value that has
- * expired by the log time is absent. Queries that list or count keys use only the log time.
+ * <p>Expiry is judged by the log time, which is the latest timestamp in the applied log entries. A value counts as
+ * absent once the log time reaches its expiry time. Queries that list or count keys use only the log time and ignore
+ * the clock.
  *
- * <p>A read may find a value that has expired by the clock but not yet by the time recorded in the log. In that case a
- * linearizable read returns {@link QueryResult.NeedsTime}, so that the caller first records the expiry in the log. Any
- * other read reports the value as absent.
+ * <p>A value may have expired by the clock, but not yet by the latest timestamp in the applied log entries. A
+ * linearizable read of such a value returns {@link QueryResult.NeedsTime}, which tells the caller to append a newer
+ * timestamp to the log and then repeat the read. A read that is not linearizable reports the value as absent.
  */
 final class QueryExecutor {
 
@@ -169,9 +170,9 @@ final class QueryExecutor {
                 Timed<StoredValue> read = store.get(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // Each value counts four times, which makes the response limit lower than for keys of a single slot.
-                // The lower limit is acceptable because the caller can split keys of different slots into several
-                // queries.
+                // The keys are in different slots. Each key and its value count four times toward the response limit,
+                // so this query can return less data than a query for one slot. That is acceptable because the caller
+                // can split the keys into several queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;
@@ -197,9 +198,10 @@ final class QueryExecutor {
     }
 
     /**
-     * Appends the value to {@code values}, or appends null if the value is absent or has expired. If the value has
-     * expired by the clock but not yet by the time recorded in the log, returns the expiry time, to which the log must
-     * advance. Otherwise returns {@link #NO_TIME}.
+     * Appends the value to {@code values}, or appends null if the value is absent or has expired.
+     *
+     * @return the value's expiry time if the clock ({@code readTimeMillis}) has reached that time but the log's latest
+     *     timestamp ({@code logTimeMillis}) has not, so that the log must advance to it; otherwise {@link #NO_TIME}
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

@@ -5,14 +5,19 @@ import io.elastickv.embedded.internal.command.CommandResult.BatchDone;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 
 /**
- * Computes the sizes of command results that contain stored values, such as the previous value of a key. A shard
- * retains results to answer retries, and these sizes determine which results it discards. All replicas must discard the
- * same results, so a size must depend only on the result and must never change between releases. The heap sizes are
- * those of a 64-bit JVM with compressed references, rounded up.
+ * Computes the sizes of command results that contain stored values, such as the previous value of a key.
+ *
+ * <p>A shard retains results to answer retries, and uses their sizes to decide when to discard results. All replicas
+ * must discard the same results, so a size must depend only on the result and must never change between releases.
+ *
+ * <p>Sizes on the heap are calculated for a 64-bit JVM with compressed references, and are rounded up.
  */
 final class ResultSizes {
 
-    /** The size of a write's result, including its element in the batch's result list. */
+    /**
+     * The heap size of the result of one write, including the list element that holds it if the write is part of a
+     * batch.
+     */
     private static final int WRITTEN_BYTES = 40;
 
     /** The size of a value's version and expiry time, plus the array header. */
@@ -23,7 +28,10 @@ final class ResultSizes {
 
     private ResultSizes() {}
 
-    /** Returns the size as counted under {@link SessionLimits#FIRST}, or 0 if the result carries no values. */
+    /**
+     * Returns the bytes that the result counts toward a shard's limit on retained values, calculated as in the first
+     * release (see {@link SessionLimits#FIRST}). Returns 0 if the result carries no values.
+     */
     static int ofValues(CommandResult result) {
         if (result instanceof Written written) {
             return ofValues(written);

@@ -39,7 +39,10 @@ final class SendScopes {
         scopes.get().add(link);
     }
 
-    /** Wakes the link's sender immediately, or on the next {@link #flush} if this thread is batching. */
+    /**
+     * Wakes the thread that writes the link's messages to the network. If the calling thread is batching, the wake-up
+     * is deferred until its next {@link #flush}.
+     */
     void send(Link link) {
         Scope scope = scopes.get();
         if (scope.batching) {
@@ -53,7 +56,9 @@ final class SendScopes {
         scopes.get().flush();
     }
 
-    /** Makes all later calls of {@link #send} on this thread wait for {@link #flush}. */
+    /**
+     * Turns on batching for this thread: from now on, {@link #send} defers its wake-up until the next {@link #flush}.
+     */
     void batch() {
         scopes.get().batching = true;
     }

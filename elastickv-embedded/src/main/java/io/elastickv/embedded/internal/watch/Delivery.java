@@ -13,14 +13,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers events to one subscriber as the subscriber requests them. All work for the subscription runs here as a
- * sequence of tasks. Other threads may call only {@link #submit}, {@link #request} and {@link #cancel}.
+ * Delivers events to one subscriber as the subscriber requests them. All work for the subscription runs as tasks on an
+ * executor, one task at a time. Code outside these tasks may call only {@link #submit}, {@link #request} and
+ * {@link #cancel}.
  */
 final class Delivery<T> implements Flow.Subscription {
     /**
-     * A sequence of events, each of which is created from its source only when it is delivered. The action
-     * {@code then}, which fetches more events, runs only after the last event has been delivered. This provides
-     * back-pressure.
+     * A sequence of events. Each event is created from an element of {@code sources} only when it is delivered. The
+     * action {@code then} fetches more events. It runs only after the last event has been delivered, so a slow
+     * subscriber slows down the fetching.
      */
     private record Batch<S, T>(Iterator<S> sources, Function<S, T> event, Runnable then) {
         T next() {

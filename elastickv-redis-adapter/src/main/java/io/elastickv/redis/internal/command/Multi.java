@@ -17,9 +17,9 @@ public final class Multi {
     private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
     /**
-     * The memory limit for the queued commands and watched keys of a transaction. The limit allows about 200,000 small
-     * commands, because a small command takes several times more space in memory than on the network. The writes of a
-     * transaction must also fit into one batch of the store, whose size limit is half of this value.
+     * The memory limit for the queued commands and watched keys of a transaction. A small command takes several times
+     * more space in memory than on the network, so only about 200,000 small commands fit. A second limit also applies:
+     * the transaction's writes must fit into one batch of the store, which holds half as many bytes.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 
@@ -76,8 +76,8 @@ public final class Multi {
     }
 
     /**
-     * Records that a command was rejected on arrival. An open transaction is marked as failed, because it must not run
-     * with a command missing.
+     * Records that a command was rejected on arrival. If a transaction is open, it is marked as failed, because it must
+     * not run with a command missing.
      *
      * @return the error to send to the client
      */
@@ -102,7 +102,10 @@ public final class Multi {
         size = 0;
     }
 
-    /** Adds watched keys. The caller must then read the current state of the keys into the returned object. */
+    /**
+     * Adds keys to the connection's watched keys, and returns the object that tracks them. The caller must then read
+     * the current state of the added keys and record it in that object.
+     */
     Watches watch(List<Bytes> keys) {
         if (size >= 0) {
             throw new CommandException("ERR WATCH inside MULTI is not allowed");

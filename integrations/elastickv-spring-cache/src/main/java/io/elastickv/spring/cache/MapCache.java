@@ -73,7 +73,8 @@ final class MapCache implements Cache {
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         String at = CacheKeys.text(key);
-        // The load reads the cache again, because another load may have finished since the first read.
+        // Before it calls the loader, this supplier reads the cache once more. Another request may have loaded the
+        // value since this request found the key missing.
         Supplier<CompletableFuture<Optional<Object>>> load = () -> shared(
                 at,
                 () -> cachedOr(at, () -> loads.loadAsync(at, () -> loader.get().thenApply(this::stored))));
@@ -140,8 +141,9 @@ final class MapCache implements Cache {
     }
 
     /**
-     * Starts loading a key on this thread, unless this node is already loading the key, in which case the running load
-     * is returned. As a result, at most one request per node waits for the key's cluster-wide lock.
+     * Starts loading a key's value on this thread. If this node is already loading that value, returns the future of
+     * the running load instead. Requests on one node thus share a load, so at most one of them waits for the
+     * cluster-wide lock that guards the loading of the key.
      */
     private CompletableFuture<Optional<Object>> shared(String at, Supplier<CompletableFuture<Optional<Object>>> load) {
         var start = new CompletableFuture<String>();
@@ -174,8 +176,9 @@ final class MapCache implements Cache {
     }
 
     private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
-        // The lock name uses a digest, because a key may be longer than the maximum length of a lock name. If the lock
-        // lease expires during the load, the only consequence is that the value may be loaded twice.
+        // The lock name contains a digest of the key, because the key itself may be too long for a lock name. If the
+        // lock's lease expires while the value is being loaded, the value may be loaded twice, which does no other
+        // harm.
         String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
         try (Grant grant = coordination.mutex(lock).acquire()) {
             return map.get(at).orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));

@@ -68,8 +68,8 @@ public final class EventDispatcher {
     }
 
     /**
-     * Empties the event queue, and delivers the events to the listeners if {@code tell} is true. This method never runs
-     * concurrently, because only the thread that adds an event to an empty queue starts it.
+     * Empties the event queue, and delivers the events to the listeners if {@code tell} is true. Two calls never
+     * overlap, because a call is started only by the thread that adds an event to an empty queue.
      */
     private void drain(boolean tell) {
         int left;

@@ -12,7 +12,10 @@ final class PeriodicTasks {
 
     static final long BEAT_MILLIS = 100;
 
-    /** The number of timer ticks between two runs of a replica maintenance task while the node is idle. */
+    /**
+     * While the node is idle, a task that was added with {@code slowerWhenIdle} runs at most once in this number of
+     * timer ticks.
+     */
     private static final long IDLE_BEATS = 10;
 
     private record Task(long beats, long idleBeats, Runnable body) {}
@@ -21,7 +24,10 @@ final class PeriodicTasks {
     private final BooleanSupplier idle;
     private long beat;
 
-    /** Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent. */
+    /**
+     * Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent, which means
+     * that they are unused and have stopped their heartbeats.
+     */
     PeriodicTasks(BooleanSupplier idle) {
         this.idle = idle;
     }

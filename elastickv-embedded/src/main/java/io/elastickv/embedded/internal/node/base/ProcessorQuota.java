@@ -57,7 +57,8 @@ final class ProcessorQuota {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // This is not Linux, or the container hides its control group. Rely on the limit that the JVM detected.
+            // Either the operating system is not Linux, or the container hides its control group. Rely on the CPU limit
+            // that the JVM detected.
             return NONE;
         }
         return NONE;

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>a group for which a checkpoint was requested;
- *   <li>a group that pins the oldest part of the log, if the log is too large;
+ *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
  *   <li>the group that has logged the most relative to the size of its state.
  * </ol>
  *
@@ -44,7 +44,7 @@ public final class Checkpointer {
     /** The minimum time between two checkpoints of the same group. */
     private static final long PAUSE_NANOS = 200_000_000L;
 
-    /** A group's number of consecutive failures, and the earliest time for its next checkpoint. */
+    /** The number of consecutive failed checkpoints of a group, and the earliest time for its next checkpoint. */
     private static final class Attempts {
         int failures;
         long notBeforeNanos;
@@ -97,7 +97,8 @@ public final class Checkpointer {
     }
 
     /**
-     * Requests a new checkpoint of the group for a caller that is waiting. The checkpoint is written without pauses.
+     * Requests a new checkpoint of the group for a caller that is waiting. The checkpoint is written at full speed,
+     * without the pauses that throttle routine checkpoints.
      */
     public void request(int groupId) {
         synchronized (this) {
@@ -112,7 +113,10 @@ public final class Checkpointer {
         requested.add(groupId);
     }
 
-    /** Like {@link #request}, but no caller is waiting, so the checkpoint is written with the usual pauses. */
+    /**
+     * Requests a new checkpoint of the group, like {@link #request}, but no caller is waiting for it. The writing is
+     * therefore throttled with pauses, as for a routine checkpoint.
+     */
     public void requestUnhurried(int groupId) {
         if (requested.add(groupId)) {
             unhurried.add(groupId);
@@ -142,7 +146,9 @@ public final class Checkpointer {
         pace.setPauses(0);
     }
 
-    /** Compacts the groups' logs, and starts the most urgent checkpoint that is due unless one is in progress. */
+    /**
+     * Compacts the groups' logs. If no checkpoint is in progress, also starts the most urgent checkpoint that is due.
+     */
     public void poll() {
         if (closed) {
             return;
@@ -173,9 +179,9 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns how long the checkpoint writer should pause, as a multiple of its working time. The group that needs a
-     * checkpoint most urgently determines the result. A checkpoint that a caller is waiting for has the highest
-     * urgency.
+     * Returns how long the thread that writes a checkpoint should pause, as a multiple of the time that it spends
+     * writing. The pauses are shorter the more urgently any group needs a checkpoint. The urgency is highest if a
+     * caller is waiting for a checkpoint.
      */
     private int pauses(Collection<ReplicaGroup> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
@@ -188,8 +194,8 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns whether the node's log exceeds both the configured limit and the amount of log that the groups normally
-     * write between their checkpoints.
+     * Returns whether the node's log is larger than the configured limit, and also larger than the total that the
+     * groups normally write to it between their checkpoints.
      */
     private boolean logIsTooLarge(Collection<ReplicaGroup> all) {
         long size = log.sizeBytes();
@@ -245,7 +251,8 @@ public final class Checkpointer {
         }
         boolean nothingNew =
                 !status.checkpoints().isEmpty() && status.checkpoints().get(0).index() >= status.appliedIndex();
-        // An explicit request gets a new checkpoint anyway, because the existing one may be corrupt.
+        // If a checkpoint was explicitly requested, it is written even if nothing has been applied since the last one,
+        // because the last one may be corrupt.
         if (nothingNew && !wanted) {
             return 0;
         }

@@ -13,10 +13,10 @@ import org.slf4j.LoggerFactory;
  * Requests that nodes delete their leftover replicas of shards that were merged into other shards. Thread-safe and
  * non-blocking.
  *
- * <p>After a merge, the catalog's leader normally tells the members of the obsolete shard to delete their replicas. A
- * node misses that request if it was down at the time and its replica is no longer a member of the shard. The node
- * later reports in its status that the replica has no leader. This class responds to the report by requesting the
- * deletion.
+ * <p>After a shard has been merged into another, the catalog's leader normally tells the members of the obsolete shard
+ * to delete their replicas. A node can miss that request if it is down at the time and its replica has already been
+ * removed from the shard's Raft group. Such a node later reports in its status that the leftover replica has no leader.
+ * This class responds by asking the node to delete the replica.
  */
 public final class GoneShards {
 

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the health of one group while a readiness check polls the group's leader.
  *
- * <p>A replica is <i>complete</i> if it is a voter, has responded to the leader since the check began, and has every
- * entry that the leader had at its first response. The target index is fixed because a replica is never fully up to
- * date while writes continue. Not thread-safe.
+ * <p>A replica is <i>complete</i> if it is a voter, has responded to the leader since the check began, and has reached
+ * a target index. The target is the leader's last log index when the leader first answered the check. The target does
+ * not advance, because a replica never has the very latest entry while writes continue. Not thread-safe.
  */
 final class GroupHealth {
 
@@ -52,7 +52,8 @@ final class GroupHealth {
         replicas = answer;
         asked = asking;
         if (firstIndex < 0) {
-            // Use the leader's last index, because the commit index of a newly elected leader may be outdated.
+            // Replicas must reach the leader's last log index. The commit index is not used as the target, because a
+            // newly elected leader may have an outdated one.
             firstIndex = answer.stream()
                     .filter(ReplicaInfo::leader)
                     .mapToLong(ReplicaInfo::matchIndex)
@@ -65,8 +66,8 @@ final class GroupHealth {
             boolean whole = isHeard(replica) && replica.voter() && replica.matchIndex() >= firstIndex;
             (whole ? now : incomplete).add(replica.node());
         }
-        // A node that is rebuilding a lost replica has two members in the group. The node counts as complete only after
-        // the lost member has been removed.
+        // While a node rebuilds a replica that it has lost, the group lists both the lost replica and the new one as
+        // members. The node counts as caught up only after the lost replica has been removed from the group.
         now.removeAll(incomplete);
         complete = now;
     }
@@ -88,12 +89,15 @@ final class GroupHealth {
         return !replicas.isEmpty();
     }
 
-    /** Returns whether the group has enough replicas and all of them are complete. */
+    /** Returns whether the group has enough replicas, and all of them are responding voters that have caught up. */
     boolean isWhole() {
         return !replicas.isEmpty() && complete.size() == replicas.size() && complete.size() >= wanted;
     }
 
-    /** Returns the reason why the node lacks a complete replica that it should have, or null if nothing is missing. */
+    /**
+     * Checks that the node has an up-to-date voting replica of the group, if it should have one. Returns a description
+     * of the problem, or null if there is none.
+     */
     @Nullable
     String missing(String node) {
         if (replicas.isEmpty()) {

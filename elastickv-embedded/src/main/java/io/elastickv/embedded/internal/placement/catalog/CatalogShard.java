@@ -33,8 +33,8 @@ public record CatalogShard(
     }
 
     /**
-     * Returns a copy with the given slots and epoch (ownership version). Hot keys that lie outside the given slots are
-     * removed from {@link #relieved}.
+     * Returns a copy with the given slots and epoch (the version of the slot ownership). The copy's list of hot keys,
+     * {@link #relieved}, keeps only the keys in the given slots.
      */
     public CatalogShard owning(SlotRange other, long otherEpoch) {
         List<RelievedKey> kept = new ArrayList<>(relieved);

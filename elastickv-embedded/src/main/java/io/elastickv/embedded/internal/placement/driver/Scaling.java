@@ -14,8 +14,9 @@ import java.util.TreeMap;
  * Decides how many nodes the cluster should have. The decision is a pure function of the policy, the nodes, the time
  * and a {@link Memory} of earlier decisions. Each decision returns the memory to pass to the next decision.
  *
- * <p>The utilization must stay too high or too low continuously for a configured time before nodes are added or
- * removed. A gap between the two thresholds ensures that adding nodes does not trigger a removal, and vice versa.
+ * <p>Nodes are added or removed only after their utilization has been too high or too low continuously for a configured
+ * time. The threshold for adding is well above the threshold for removing, so that adding nodes does not trigger a
+ * removal, and vice versa.
  */
 public final class Scaling {
 
@@ -41,7 +42,7 @@ public final class Scaling {
      */
     public record Memory(long highSinceMillis, long lowSinceMillis, long changedMillis, long askedMillis) {
 
-        /** Marks a condition that does not hold or an event that has never happened. */
+        /** The value of a timestamp whose condition does not currently hold, or whose event has never happened. */
         public static final long NOT = Long.MIN_VALUE;
 
         /** The memory to pass to the first decision. */
@@ -111,8 +112,8 @@ public final class Scaling {
         if (changing.isEmpty()) {
             return scaling.decide(byLoad);
         }
-        // Request missing nodes even during a drain, because the draining node may be waiting for a node that can take
-        // its replicas.
+        // If the cluster has fewer active nodes than its minimum, request more even while a node is draining. The
+        // draining node may be waiting for a node that can take its replicas.
         return !joining && active.size() < scaling.least && !within(policy.cooldown(), before.askedMillis(), now)
                 ? scaling.addMissing()
                 : new Decision(0, List.of(), changing, new Memory(Memory.NOT, Memory.NOT, now, before.askedMillis()));

@@ -4,28 +4,31 @@ package io.elastickv.embedded.internal.placement.plan;
  * Splits shards that are too hot or too large.
  *
  * <p>A shard is too hot if its leader's node is overloaded and moving the whole shard cannot help. Moving cannot help
- * if the shard would overload any node, or if the other nodes have room for only a part of the shard's load.
- * {@link LeaderBalance} runs first, and a shard is not split if a leadership transfer solves the problem.
+ * if the shard would overload whichever node received it, or if the other nodes have capacity for only a part of the
+ * shard's load. {@link LeaderBalance} runs before this rule, so a shard is not split if a leadership transfer ends the
+ * overload.
  *
  * <p>A node is overloaded only if it has a high share of the load and is also short of CPU capacity (see
- * {@link Shortage}). After a split, the leadership of the new shard is immediately transferred to the replica on the
+ * {@link Shortage}). A split creates a new shard, whose leadership is immediately transferred to its replica on the
  * least loaded node.
  *
- * <p>If each node leads only a few shards, whole shards cannot be distributed evenly. In that case, once no other
- * operation is running or planned, a part of one shard is split off to even out the difference.
+ * <p>If each node leads only a few shards, distributing whole shards cannot give the nodes equal loads. In that case, a
+ * part of one shard is split off and gets its leader on a less loaded node. Such a split waits until no other placement
+ * operation is running or planned.
  */
 final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * The threshold above which a leadership transfer makes a split unnecessary. To even out two nodes, half of the
-     * difference between their loads has to move. If that amount is at least this fraction of a shard's cost,
-     * {@link LeaderBalance} can transfer the whole shard instead.
+     * The threshold at which transferring a whole shard's leadership makes a split unnecessary. To even out two nodes,
+     * half of the difference between their loads has to move. If the load to move is at least this fraction of the load
+     * of leading a shard, {@link LeaderBalance} can transfer that shard's leadership instead.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * A shard is split to even out the load from leading shards only if that load is at least this fraction of the
-     * total load. The fraction can be almost zero when the reads of a hot key are spread over all replicas.
+     * The minimum fraction of the total load that must come from leading shards. Below this fraction, no shard is split
+     * to even out the leaders' load between nodes. The leaders' fraction can be almost zero when the reads of a hot key
+     * are spread over all replicas.
      */
     private static final double LEAST_LED = 0.25;
 
@@ -66,8 +69,8 @@ final class SplitRule {
     }
 
     /**
-     * Splits the hottest eligible shard that the node leads. Each planning pass splits at most one shard per node, so
-     * that the next decision sees the resulting loads.
+     * Splits the shard with the highest load among those that the node leads and that may be split. Each run of the
+     * planner splits at most one shard per node, so that the next decision is based on the loads after the split.
      */
     private void splitHottestOf(int node) {
         int hottest = -1;
@@ -118,10 +121,15 @@ final class SplitRule {
     }
 
     /**
-     * Returns whether only a split of the shard can reduce the node's load. The result is false if another replica has
-     * room to lead the whole shard. Otherwise, the result is true if another replica has room to lead half of the
-     * shard. If no replica has room even for half, the result is true unless the node's replica can move to another
-     * node.
+     * Returns whether only a split of the shard can reduce the load of {@code node}, which leads the shard. The first
+     * case that applies determines the result:
+     *
+     * <ol>
+     *   <li>False if the node of another replica has the capacity to lead the whole shard.
+     *   <li>True if the node of another replica has the capacity to lead half of the shard.
+     *   <li>False if the replica on {@code node} can move to another node.
+     *   <li>True otherwise.
+     * </ol>
      */
     private boolean onlySplitHelps(int shard, int node) {
         double limit = nodes.load[node] - balance.gain() * planning.meanLoad;
@@ -150,7 +158,10 @@ final class SplitRule {
         return true;
     }
 
-    /** Returns whether replica {@code i} can lead a part of the shard and its node has spare capacity. */
+    /**
+     * Returns true if the shard's replica {@code i} could lead a part that is split off and is on a node with spare
+     * capacity.
+     */
     private boolean couldRelieve(int shard, int i) {
         return planning.couldLead(shard, i) && planning.shortage.leavesRoomOn(shards.node(shard, i));
     }
@@ -182,9 +193,9 @@ final class SplitRule {
     }
 
     /**
-     * Evens out the load from leading shards with a split. The method splits a shard on the node with the highest such
-     * load, and makes another of the shard's replicas the leader of the new shard. The new shard is sized to carry half
-     * of the load difference between the two nodes.
+     * Uses a split to even out the load that nodes carry as shard leaders. The method splits a shard whose leader is on
+     * the node with the highest such load. The part that is split off gets its leader on another node that has a
+     * replica of the shard. That part is sized to carry half of the load difference between the two nodes.
      */
     private void splitForEvenness() {
         double mean = nodes.mean(nodes.steadyLead);
@@ -217,8 +228,8 @@ final class SplitRule {
                 if (cost >= most
                         && half >= cost * LEAST_FOR_TRANSFER
                         && planning.keepsTotalLoadBalanced(shards.leadCost[shard], high, other)) {
-                    // No split is needed, because the leadership of the whole shard can be transferred once its
-                    // cooldown has ended.
+                    // No split is needed, because the leadership of the whole shard can move to the other node instead.
+                    // That transfer only has to wait for the shard's cooldown, the pause after an earlier operation.
                     return;
                 }
                 if (half > most
@@ -295,8 +306,9 @@ final class SplitRule {
     }
 
     /**
-     * Returns the node that should lead the new shard, or {@link NodeTable#UNKNOWN} if no node qualifies. The least
-     * loaded replica is chosen, provided that its load would not exceed the current load of the leader's node.
+     * Returns the node that should lead the new shard after a split, or {@link NodeTable#UNKNOWN} if no node qualifies.
+     * The method chooses the least loaded node that has a follower of the original shard. With the new shard's load
+     * added, that node must not carry more than the original leader's node does now.
      */
     private int chooseChildLeader(int shard, double part, boolean forLoad) {
         int leader = shards.leader[shard];

@@ -5,9 +5,12 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides how long the log's writer thread waits for more batches before it writes a frame (the batches of one group
  * commit), so that one sync covers more batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under
- * load, when more batches are likely to arrive. A delay is useless if no batch arrives during it, for example because
- * the only client is waiting for its responses. The next few frames are then written without a delay. Only the writer
- * thread uses this class.
+ * load, when more batches are likely to arrive.
+ *
+ * <p>Sometimes no batch arrives during a delay, for example because the only client is waiting for its responses. After
+ * such a useless delay, the next few frames are written without one.
+ *
+ * <p>Only the writer thread uses this class.
  */
 final class CommitDelay {
 
@@ -20,19 +23,23 @@ final class CommitDelay {
     /** The minimum delay. Linux wakes a thread up to 50 microseconds late, so a shorter delay cannot be honored. */
     private static final long MIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** The maximum number of frames that are written without a delay before the delay is tried again. */
+    /**
+     * The maximum number of consecutive log writes that skip the delay because an earlier delay collected no further
+     * batches.
+     */
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * The number of group commits that skip the delay after a delay during which no batch arrived. The number doubles
-     * each time that this happens.
+     * How many group commits run without a delay after a useless delay, which is one during which no batch arrived. The
+     * number doubles with each consecutive useless delay.
      */
     private int skipped;
 
     private int toSkip;
 
     /**
-     * Returns the nanoseconds to wait before the next frame, or 0 for no delay.
+     * Returns the nanoseconds to wait before the next frame (the batches that share one sync) is written, or 0 for no
+     * delay.
      *
      * @param lastRecords the number of records in the previous frame
      * @param lastNanos the time that writing and syncing the previous frame took, which is the time that avoiding one

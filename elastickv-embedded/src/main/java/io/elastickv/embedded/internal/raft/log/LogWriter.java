@@ -13,35 +13,41 @@ import org.slf4j.LoggerFactory;
  * Writes the submitted batches to the log. Only one thread writes at a time; see {@link WriterRole}.
  *
  * <p>Normally the writer thread takes all queued batches, writes them together, and syncs once. New batches accumulate
- * during the sync, so the writes grow with the load.
+ * during the sync, so a higher load puts more batches into each write.
  *
  * <p>If a write is expected to be fast, the event loop that submitted the batches writes them itself. This avoids the
- * handoffs to and from the writer thread, which would dominate the latency of an isolated write. No thread ever
- * busy-waits for another, because on a machine with few cores the other thread needs that core to make progress.
+ * handoffs to and from the writer thread, which would dominate the latency of an isolated write.
+ *
+ * <p>No thread ever busy-waits for another. On a machine with few cores, a spinning thread would occupy the core that
+ * the other thread needs.
  */
 final class LogWriter implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
 
     /**
-     * The frame size at which no more batches are added. The size is large enough to amortize a sync, and small enough
-     * to bound the latency of the batches that are still queued.
+     * Once a frame (the batches that share one write and sync) has reached this size, no more batches are added to it.
+     * The size is large enough to amortize the sync, and small enough that the batches still in the queue do not wait
+     * too long.
      */
     private static final long MAX_FRAME_BYTES = 4 << 20;
 
     /**
-     * The maximum number of records that an event loop writes itself. More records indicate load, under which an event
-     * loop should not wait for the disk. Up to this number, bypassing the writer thread was faster and used less CPU
-     * time in measurements with one event loop.
+     * The maximum number of records that an event loop writes itself instead of leaving them to the writer thread. More
+     * records indicate a high load, under which an event loop should not wait for the disk. In measurements with one
+     * event loop, writing up to this many records directly was faster and used less CPU time.
      */
     private static final int MAX_RECORDS_HERE = 4;
 
-    /** The maximum number of bytes that an event loop writes itself. Writing more takes longer than waking a thread. */
+    /**
+     * The maximum number of bytes that an event loop writes to the log itself. A larger write takes longer than waking
+     * the writer thread.
+     */
     private static final long MAX_BYTES_HERE = 64 << 10;
 
     private static final long CLOSE_MILLIS = 30_000;
 
-    /** This JCTools queue is the variant without {@code Unsafe}, whose use causes warnings on newer JVMs. */
+    /** This variant of the JCTools queue does not use {@code Unsafe}, which would cause warnings on newer JVMs. */
     private final MpscUnboundedAtomicArrayQueue<LogBatch> queue = new MpscUnboundedAtomicArrayQueue<>(1024);
 
     private final NodeLog log;
@@ -60,7 +66,8 @@ final class LogWriter implements Runnable {
 
     /**
      * Whether {@link #step} is writing batches, which happens only if the log runs without threads for a simulation.
-     * The flag detects a batch's completion callback that calls back into the log during the write.
+     * The flag lets this class detect that it is being called from a batch's completion callback, in the middle of a
+     * write.
      */
     private boolean passing;
 
@@ -133,7 +140,7 @@ final class LogWriter implements Runnable {
             passing = false;
         }
         if (closing) {
-            run(); // A batch's completion callback has closed the log, so the shutdown is finished here.
+            run(); // A batch's completion callback called close() during the write. Finish closing the log now.
         }
         return true;
     }
@@ -194,9 +201,10 @@ final class LogWriter implements Runnable {
                 return false;
             }
             commit.add(batch);
-            queue.poll(); // Removed only after add has succeeded, so that the batch cannot be lost.
+            queue.poll(); // Dequeue the batch only after commit.add has succeeded, so that a failure cannot lose it.
         }
-        // The commit is empty if another thread is still in the middle of enqueuing its batch.
+        // The group commit can be empty although the queue is not: another thread may still be in the middle of adding
+        // its batch to the queue.
         if (commit.isEmpty() || !commit.isQuick(starved)) {
             return false;
         }
@@ -229,16 +237,16 @@ final class LogWriter implements Runnable {
             return;
         }
         role.wake();
-        LockSupport.unpark(thread); // The thread may be parked while it waits for more batches before a write.
+        LockSupport.unpark(thread); // The writer thread may be parked while it waits for more batches before a write.
         if (role.isMine()) {
-            // A batch's completion callback is closing the log, so this thread must not wait. The writer thread stops
-            // after the callback returns.
+            // This method was called from a batch's completion callback, so waiting for the writer thread would
+            // deadlock. The writer thread stops after the callback returns.
             return;
         }
         boolean interrupted = false;
         long deadline = System.nanoTime() + CLOSE_MILLIS * 1_000_000L;
-        // The caller waits even if it is interrupted, because this writer must have stopped before the directory is
-        // opened again.
+        // The caller waits even if it is interrupted, because the writer thread must have stopped before the log's
+        // directory is opened again.
         while (thread.isAlive() && System.nanoTime() - deadline < 0) {
             try {
                 thread.join(100);
@@ -320,7 +328,7 @@ final class LogWriter implements Runnable {
                 shortage.await(e);
                 continue;
             }
-            queue.poll(); // Removed only after add has succeeded, so that the batch cannot be lost.
+            queue.poll(); // Dequeue the batch only after commit.add has succeeded, so that a failure cannot lose it.
         }
     }
 

@@ -22,17 +22,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A failed write or sync, or corruption found during a read, permanently <em>poisons</em> the log. All queued and
  * later batches then fail, because the content of the disk is unknown after a failed sync (Rebello et al., "Can
- * Applications Recover from fsync Failures?", USENIX ATC 2020). The exception's message includes the remedy. After a
- * failed write or sync, a restart recovers all acknowledged data.
+ * Applications Recover from fsync Failures?", USENIX ATC 2020). They fail with an exception whose message tells the
+ * operator what to do. After a failed write or sync, a restart recovers all acknowledged data.
  *
  * <p>Each group has a <em>base</em>, which is the index up to which its entries have been compacted (see
  * {@link LogBatch#addBase}). Once all entries in the oldest segment have been compacted by their groups, the writer
- * frees the segment and later reuses its file. The oldest entry that any group still needs therefore determines the
- * size of the log; see {@link #groupsPinning}.
+ * frees the segment and later reuses its file. Segment files are freed only in order, so the oldest entry that any
+ * group still needs determines the size of the log; see {@link #groupsPinning}.
  *
- * <p>Terms, votes, configurations and group removals must never be lost, so they are synced even with
- * {@link Durability#MEMORY}. In that mode, other records may be lost if the operating system stops while the log is
- * open. The affected groups then report the loss through {@link GroupLog#memoryLost}.
+ * <p>Terms, votes, Raft configurations and the records of removed groups must never be lost, so they are synced even
+ * with {@link Durability#MEMORY}. In that mode, other records may be lost if the operating system stops while the log
+ * is open. After the restart, the affected groups report the possible loss through {@link GroupLog#memoryLost}.
  *
  * <p>This class is thread-safe. The caller must ensure that only one process has the directory open.
  */
@@ -141,16 +141,20 @@ public final class NodeLog implements AutoCloseable {
         writer.submitQuietly(batch);
     }
 
-    /** Wakes the writer thread to write the batches from {@link #submitQuietly}. May be called from any thread. */
+    /**
+     * Wakes the writer thread to write the batches that were queued with {@link #submitQuietly}. May be called from any
+     * thread.
+     */
     public void commitSoon() {
         writer.commitSoon();
     }
 
     /**
-     * Ensures that the queued batches are written. The calling thread writes the batches itself if they are small, the
-     * disk has been fast recently, and no other thread is writing. The completions are then called before this method
-     * returns. For an isolated write, this is faster and cheaper than a handoff to another thread. In all other cases,
-     * the writer thread writes the batches and this method returns immediately.
+     * Ensures that the queued batches are written. If the batches are small, the disk has been fast recently, and no
+     * other thread is writing, the calling thread writes them itself. It then also runs their completion callbacks
+     * before this method returns. For an isolated write, this is faster and cheaper than a handoff to another thread.
+     *
+     * <p>In all other cases, the writer thread writes the batches and this method returns immediately.
      *
      * @param starved whether the caller is starved of CPU time. A starved caller writes more records itself and
      *     tolerates a slower disk, because it would otherwise spend that time waiting for a CPU.
@@ -224,8 +228,8 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Performs only the writes of {@link #step}. A simulation steps writes and reads separately, because the real
-     * writer and reader threads are independent too.
+     * Writes the queued batches like {@link #step}, but executes no reads. This lets a simulation run writes and reads
+     * in any order, as the independent writer and reader threads of a real log do.
      */
     public boolean stepWrites() {
         checkStepped();
@@ -295,7 +299,10 @@ public final class NodeLog implements AutoCloseable {
         }
     }
 
-    /** Returns the oldest segment that contains a needed entry, or {@code limit} if that is smaller. */
+    /**
+     * Returns the number of the oldest segment that contains an entry that a group still needs, or {@code limit} if
+     * {@code limit} is smaller.
+     */
     long firstSegment(long limit) {
         long first = limit;
         for (GroupLog group : groups.values()) {
@@ -305,15 +312,18 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Prepares for the freeing of the segments before {@code start}. Copies of the records that are still needed from
-     * those segments, such as the groups' terms and votes, are added to {@code batch}. Only the writer thread may call
-     * this method.
+     * Prepares for freeing the segment files with numbers below {@code start}. This method adds to {@code batch} a copy
+     * of each record in those files that is still needed, such as the groups' terms and votes. Only the writer thread
+     * may call this method.
      */
     void carryOver(LogBatch batch, long start) {
         groups.values().forEach(group -> group.carryOver(batch, start));
     }
 
-    /** Returns the oldest segment that is needed. The files of earlier segments may be reused at any time. */
+    /**
+     * Returns the number of the oldest segment that is still needed. The files of earlier segments may be reused at any
+     * time.
+     */
     long startSegment() {
         return files.start();
     }

@@ -4,45 +4,52 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Tracks recent sync latency, to decide whether an event loop may sync the log itself. While the disk is slow, only the
- * writer thread syncs. Its syncs are measured too, so this class detects that the disk has become fast again without
- * blocking an event loop. Only the thread that holds the {@link WriterRole} may use this class.
+ * writer thread syncs. The writer thread's syncs are measured too, so no event loop has to risk a slow sync to find out
+ * that the disk is fast again. Only the thread that holds the {@link WriterRole} may use this class.
  */
 final class SyncPace {
 
     /**
-     * An event loop may sync the log itself only while the average latency of a write and sync is below this value. The
-     * value is no more than the network latency of most clients.
+     * An event loop may sync the log itself only while a write and its sync together take less than this value on
+     * average. Blocking the event loop for this long adds no more delay than most clients already have from the
+     * network.
      */
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * A write and sync that takes at least this long counts as slow. The value is a quarter of an event loop's tick
-     * interval. Each latency sample is capped at this value before it enters the average.
+     * A write and its sync count as slow if together they take at least this long. The value is a quarter of the
+     * interval between an event loop's timer ticks. A longer latency enters the moving average as this value.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * An event loop that is starved of CPU time may sync the log itself as long as the last write and sync took less
-     * than this value. The value is the usual period of a CPU quota. A starved event loop waits that long for a CPU
-     * anyway, and the throttling also inflates the measured latency.
+     * An event loop that is starved of CPU time may sync the log itself if the last write and sync took less than this
+     * value. The value is the usual period over which the operating system enforces a CPU quota. Such a long latency is
+     * tolerable because an event loop that has used up its quota waits that long for a CPU anyway. Waiting for a CPU
+     * also makes the disk appear slower than it is.
      */
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * Slow writes have a time budget, which grows by {@code 1 / PARTS} of the elapsed time. Each slow write is charged
-     * to the budget, regardless of which thread performs it. While the budget is exhausted, the disk does not count as
-     * fast.
+     * Determines how fast the time budget for slow writes refills: it grows by {@code 1 / PARTS} of the elapsed time.
+     * The duration of each slow write is subtracted from the budget, whichever thread performs the write. While the
+     * budget is exhausted, {@link #isQuick} returns false.
      */
     private static final int PARTS = 10;
 
     /**
-     * The maximum time budget for slow writes that can accumulate. The budget allows event loops to keep syncing the
-     * log themselves despite an occasional slow write. A disk that several nodes share stalls for tens of milliseconds
-     * a few times per second, and such a stall should not move all following writes to the writer thread.
+     * The upper limit of the time budget for slow writes. Each slow write uses up some of the budget, and event loops
+     * may sync the log themselves only while some is left.
+     *
+     * <p>A disk that several nodes share stalls for tens of milliseconds a few times per second. The budget keeps one
+     * such stall from moving all following writes to the writer thread.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Each sample has the weight {@code 1 / SHARE} in the moving average, so about the last eight frames count. */
+    /**
+     * Each latency sample has the weight {@code 1 / SHARE} in the moving average, so the average reflects about the
+     * last eight log writes.
+     */
     private static final int SHARE = 8;
 
     private long lastNanos;
@@ -78,7 +85,8 @@ final class SyncPace {
     }
 
     /**
-     * Returns whether a CPU-starved event loop may wait for the next frame, which is true unless the disk is stalling.
+     * Returns whether an event loop that is starved of CPU time may write and sync the log itself. It may, unless the
+     * last write and sync took {@link #TOLERABLE_NANOS} or longer.
      */
     boolean isTolerable() {
         return lastNanos < TOLERABLE_NANOS;
