@@ -56,7 +56,10 @@ final class JsonClasses {
             JsonSerialize.class,
             JsonDeserialize.class);
 
-    /** Annotations that may change a value on purpose, for example by rounding a time or omitting an empty list. */
+    /**
+     * Jackson annotations with which the application may deliberately make a value differ after a round trip through
+     * JSON, for example by rounding a time or omitting an empty list.
+     */
     private static final List<Class<? extends Annotation>> ADJUSTING = List.of(
             JsonFormat.class,
             JsonInclude.class,

@@ -37,8 +37,9 @@ final class JsonCodec<T> implements Codec<T> {
         byte[] json = write(value);
         T copy = readBack(json);
         if (RoundTrip.difference(classes, value, copy).isPresent()) {
-            // The difference may be a lazily computed field, which a getter filled in when Jackson wrote the original.
-            // Write the copy too, so that its getters fill in the same fields, and compare again.
+            // The original and the copy that was read back may differ only in a lazily computed field, which a getter
+            // filled in while Jackson serialized the original. Serialize the copy too, so that its getters fill in the
+            // same fields, and compare again.
             write(copy);
             RoundTrip.difference(classes, value, copy).ifPresent(difference -> {
                 throw new IllegalArgumentException("Cannot store this " + typeName + " as JSON: " + difference);
@@ -48,8 +49,9 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key. The key must be readable, but unlike a value, it may differ from the original after being read
-     * back. Entries may already be stored under such a key, and rejecting the key would make those entries unreachable.
+     * Encodes a key. Jackson must be able to read the key's JSON back. Unlike for a value, the object that is read back
+     * may differ from the original. This is tolerated because entries may already be stored under such a key, and
+     * rejecting the key would make those entries unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {

@@ -5,8 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A block of entries. The shard's leader builds the block, and the block is stored in the backup file unchanged. Its
- * checksum is verified at each stage.
+ * A block of key-value entries in a backup. The shard's leader builds the block, and the block is stored in the backup
+ * file unchanged. Its checksum is verified when the block is fetched from the leader, and again when it is read from
+ * the backup file.
  *
  * @param entries the number of entries
  * @param crc the checksum of the payload

@@ -22,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One shard's part of an export, on the shard's leader. The leader pauses the shard's writes, takes a snapshot of the
- * state and resumes writes. It then writes the snapshot block by block to a temporary file, called the spool, from
- * which the exporting node fetches the blocks. Any failure ends the export and frees its resources, and the exporting
- * node then starts again.
+ * Exports one shard for a backup, and runs on the shard's leader. The leader pauses the shard's writes, takes a
+ * snapshot of the state and resumes writes. It then writes the snapshot block by block to a temporary file, called the
+ * spool. The node that writes the backup fetches the blocks from the spool. Any failure ends this export and frees its
+ * resources, and the node that writes the backup then starts again.
  *
- * <p>Operations on the replica run on the group's event loop. Operations on the temporary file run sequentially on the
- * writer thread.
+ * <p>Operations on the shard's replica run on the replica's event loop. Operations on the temporary file run one at a
+ * time on a separate thread, the writer thread.
  */
 final class ShardExport {
 
@@ -149,9 +149,9 @@ final class ShardExport {
     }
 
     /**
-     * Resumes the shard's writes. Must be called on the event loop. The request is granted only if the writes stayed
-     * paused until this request and this replica remained the leader. A new ReadIndex round confirms the leadership,
-     * because the replica may not know yet that another leader was elected.
+     * Resumes the shard's writes. Must be called on the event loop. The reply reports success only if the writes stayed
+     * paused until this call and this replica remained the leader. The replica may not know yet that another leader was
+     * elected, so it first confirms its leadership with a new ReadIndex round.
      */
     void release(Reply reply) {
         if (!isFrozen || !group.thaw(token)) {

@@ -35,7 +35,8 @@ public sealed interface ExpiryChange extends Encodable {
     }
 
     /**
-     * The key expires after a duration, counted from the log time at which the write is applied.
+     * The key expires after a duration, counted from the time at which the write is applied. That time is the shard's
+     * log time, which is the largest timestamp of all commands applied so far.
      *
      * @param millis the duration in milliseconds; must be positive
      */
@@ -59,7 +60,8 @@ public sealed interface ExpiryChange extends Encodable {
     }
 
     /**
-     * The key expires at a fixed time. If the log time has already reached that time, the write deletes the key.
+     * The key expires at a fixed time. If the shard's log time (the largest timestamp of all commands applied so far)
+     * has already reached that time, the write deletes the key.
      *
      * @param epochMillis milliseconds since 1970
      */

@@ -13,9 +13,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Splits the shard. The slots from {@code firstSlot} on become a new shard whose replicas are on the same nodes.
      * The result is {@link CommandResult.ShardSplit}.
      *
-     * <p>If either side would be empty, or if the shard's epoch (the version of its slot assignment) is not the
-     * expected one, the result is {@link CommandResult.WrongShard}. The epoch check ensures that a repeated proposal
-     * splits the shard only once.
+     * <p>If the old or the new shard would have no slots, or if the shard's epoch (the version of its slot assignment)
+     * is not the expected one, the result is {@link CommandResult.WrongShard}. The epoch check ensures that a repeated
+     * proposal splits the shard only once.
      *
      * @param expectedEpoch the shard's epoch before the split
      * @param epoch the shard's epoch after the split
@@ -72,7 +72,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * <p>The command is rejected with {@link CommandResult.WrongShard} in these cases:
      *
      * <ul>
-     *   <li>The shard's epoch, which is the version of its slot assignment, is not the expected one.
+     *   <li>The shard's epoch, which is the version of its slot assignment, differs from {@code expectedEpoch}.
      *   <li>The slots to hand over are not the shard's lowest slots.
      *   <li>The shard still keeps the entries of an earlier handover.
      * </ul>
@@ -113,8 +113,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Takes over slots that another shard has handed over, and starts to serve them. The result is
      * {@link CommandResult.Done}, even for a repeated command.
      *
-     * <p>The slots must directly follow this shard's slots, and this shard's epoch (the version of its slot assignment)
-     * must be lower than {@code epoch}. Otherwise the result is {@link CommandResult.WrongShard}.
+     * <p>The first slot to take over must directly follow this shard's last slot, and this shard's epoch (the version
+     * of its slot assignment) must be lower than {@code epoch}. Otherwise the result is
+     * {@link CommandResult.WrongShard}.
      *
      * @param from the shard that handed over the slots
      * @param epoch the epoch of the {@link GiveSlots} command, which becomes this shard's epoch
@@ -153,9 +154,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Carries one part of the data of slots that move to this shard, if the data is too large for a single log entry.
-     * The shard buffers the parts, and the last part acts like an {@link AbsorbSlots} command with all the data. The
-     * results are the same as for {@link AbsorbSlots}. In addition, the result is {@link CommandResult.WrongShard} if
+     * Carries one part of the data that a merge moves to this shard. Parts are used when the data is too large for a
+     * single log entry. The shard buffers the parts, and applies the last part like an {@link AbsorbSlots} command that
+     * contains all the data.
+     *
+     * <p>The possible results are those of {@link AbsorbSlots}. The result is also {@link CommandResult.WrongShard} if
      * the preceding part is missing.
      *
      * @param attempt identifies the transfer; the same for all its parts, and different for any other transfer of these
@@ -196,8 +199,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
      * Deletes the entries of the slots that the shard has handed to another shard. The result is
-     * {@link CommandResult.Done}, even if there is nothing to delete. If the stored entries belong to a different
-     * handover than {@code epoch} identifies, the result is {@link CommandResult.WrongShard}.
+     * {@link CommandResult.Done}, even if there is nothing to delete. The {@code epoch} identifies the handover whose
+     * entries are to be deleted. If the shard keeps the entries of a different handover, the result is
+     * {@link CommandResult.WrongShard}.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * Builds and parses the IDs that identify replicas within a group. An ID has the form {@code node@key}, where no other
- * current or former replica of the group has the same key. A replica that was wiped, or was removed and re-created on
- * the same node, is therefore a different member and does not inherit the earlier replica's votes and acknowledgements.
- * The key may be omitted in a group whose members never change.
+ * Builds and parses the IDs that identify replicas within a group. An ID has the form {@code node@key}. The key is a
+ * text that no other current or former replica of the group has. If a replica is wiped, or is removed and re-created on
+ * the same node, it gets a new key. It is then a different member and does not inherit the earlier replica's votes and
+ * acknowledgements. The key may be omitted in a group whose members never change.
  */
 public final class MemberId {
 

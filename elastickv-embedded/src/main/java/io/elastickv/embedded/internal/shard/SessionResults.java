@@ -10,16 +10,19 @@ import org.jspecify.annotations.Nullable;
 final class SessionResults {
 
     private static final int MIN_RING = 16;
-    /** A ring of up to this length is never shrunk, even if it is empty. */
+    /** The ring buffer of results is never shrunk while its length is at most this value, even if it is empty. */
     private static final int KEEP_RING = 64;
 
-    // Heap sizes on a 64-bit JVM with compressed references. These values must never change, because they determine
-    // which results are discarded, and all replicas must discard the same results.
+    // Estimated heap sizes on a 64-bit JVM with compressed references. A shard discards results when their estimated
+    // size exceeds a limit, and all replicas must discard the same results. These values must therefore never change.
     private static final int SESSION_BYTES = 400;
     private static final int SEQUENCE_BYTES = 8;
     private static final int RESULT_BYTES = 32;
 
-    /** A result that contains stored values, with its position in log order among all such results of the shard. */
+    /**
+     * A command result that carries values read from the store. {@code order} is the result's position, in log order,
+     * among all of the shard's results that carry values.
+     */
     private record WithValues(CommandResult result, long order) {}
 
     /** Receives results. */
@@ -31,7 +34,8 @@ final class SessionResults {
 
     /**
      * The number of snapshots that the {@link SessionStore} had taken when this instance was created or copied. If the
-     * store has taken another snapshot since, this instance may be shared and must be copied before a change.
+     * store has taken another snapshot since, that snapshot may refer to this instance, so the instance must be copied
+     * before it is modified.
      */
     final int period;
 
@@ -117,8 +121,8 @@ final class SessionResults {
     }
 
     /**
-     * Returns the approximate heap size, excluding the values in the results. The estimate depends only on the retained
-     * results, not on the ring's actual capacity.
+     * Returns the approximate heap size of this instance, excluding the stored values that the results carry. The
+     * estimate depends only on the retained results, not on the capacity of the ring buffer that holds them.
      */
     long heapBytes() {
         return SESSION_BYTES + SEQUENCE_BYTES * (last - floor + 1) + (long) RESULT_BYTES * count;

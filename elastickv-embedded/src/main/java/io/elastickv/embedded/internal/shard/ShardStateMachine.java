@@ -47,7 +47,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     private static final long CAPTURE_BYTES = 128L << 20;
 
-    /** The bits of a session ID that hold the shard ID. They allow half a million shards with 2^44 log entries each. */
+    /**
+     * The number of bits in a session ID that hold the shard ID. The other bits hold a log index. This division allows
+     * half a million shards with 2^44 log entries each.
+     */
     private static final int SESSION_SHARD_BITS = 19;
 
     private final int shardId;
@@ -57,9 +60,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // Limits the memory that a copy-on-write view may use for modified entries. The limit starts at a small
-            // part of the heap, because a backup opens a view of every shard at once. The limit grows to at most a
-            // quarter of the heap if views exceed it.
+            // Limits the memory in which a copy-on-write view of the state keeps the old versions of modified entries.
+            // The limit starts at a small part of the heap, because a backup opens a view of every shard at once. A
+            // view that exceeds the limit fails, and the limit doubles for the next view, up to a quarter of the heap.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -86,8 +89,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Creates the state machine of the child that the entry at {@code index} split off from {@code parent}. The child
-     * starts with the parent's {@link SplitHost}.
+     * Creates the state machine of a new shard that the log entry at {@code index} has split off from {@code parent}.
+     * The new shard inherits the parent's {@link SplitHost}, the callback that creates a replica after a split.
      */
     ShardStateMachine(ShardStateMachine parent, int shardId, AppliedState state, LoadMeter meter, long index) {
         this.shardId = shardId;
@@ -137,7 +140,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             return result;
         } catch (RuntimeException | Error e) {
             present.store.fail(e);
-            // The command may have replaced the state before it failed, so mark the current store as failed too.
+            // The command may have installed a new state with a different store before it failed, so mark that store as
+            // failed too.
             state.store.fail(e);
             throw e;
         }
@@ -192,8 +196,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns a session ID that is unique across shards. The log index alone is not unique, and sessions move between
-     * shards together with slots.
+     * Returns a session ID that is unique across shards. Uniqueness is needed because sessions move between shards
+     * together with slots. The ID includes the shard ID, because different shards use the same log indexes.
      */
     private long sessionId(long index) {
         return index << SESSION_SHARD_BITS | (shardId & ((1 << SESSION_SHARD_BITS) - 1));
@@ -214,18 +218,21 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Finds the entries that must still be moved after a split, for both this shard and its children. A split initially
-     * leaves the parent and the child sharing a storage bucket, and {@link #moveSplitEntries} later moves the entries
-     * into separate buckets. No entry is moved before this search has finished, so delaying the search costs memory.
-     * Takes about a microsecond per entry, and may be called from any thread that is allowed to block.
+     * Finds the key-value entries that must still be moved after a split, for both this shard and the shards that were
+     * split off from it. Directly after a split, the old and the new shard share a storage bucket.
+     * {@link #moveSplitEntries} later moves their entries into separate buckets.
+     *
+     * <p>The moving cannot start until this search has finished, and the shards use extra memory in the meantime. The
+     * search takes about a microsecond per entry, and may run on any thread that is allowed to block.
      */
     public void findEntriesToMove() {
         state.store.findEntriesToMove();
     }
 
     /**
-     * Moves some entries out of the storage buckets that the parent and the child of a split still share. Call this
-     * method on the apply thread when it is idle. On a busy shard, each command moves a few entries instead.
+     * Moves some key-value entries out of the storage buckets that two shards still share after a split. Call this
+     * method on the apply thread when that thread is idle. A busy shard makes progress without this method, because
+     * applying a command also moves a few entries.
      *
      * @param entries the maximum number of entries to move; each takes one or two microseconds
      * @return whether more entries remain
@@ -244,9 +251,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns the child shards whose state can so far be recovered only by replaying their splits from this shard's
-     * log. While the set is not empty, those log entries must be preserved. This replica's data must therefore not be
-     * deleted, and a checkpoint that covers one of those splits must not take effect. May be called from any thread.
+     * Returns the shards that were split off from this shard and can so far be recovered only by replaying the split
+     * from this shard's log. While the set is not empty, the log entries of those splits must be preserved. This
+     * replica's data must therefore not be deleted. A checkpoint taken after one of those splits must not take effect
+     * either, because recovery would then skip the split. May be called from any thread.
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
@@ -279,8 +287,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Like {@link #beginCapture()}, but with a given memory limit. The copy-on-write view fails if the old versions of
-     * modified entries that it must preserve exceed {@code bound}.
+     * Like {@link #beginCapture()}, but with a given memory limit. The copy-on-write view keeps the old version of each
+     * entry that is modified, and fails if these old versions need more memory than {@code bound} allows.
      */
     public StateCapture beginCapture(CaptureBound bound) {
         return state.beginCapture(appliedIndex.getPlain(), bound);
@@ -389,8 +397,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /**
      * Returns whether the leader should propose a {@link Command.LimitSessions}. The command is needed if the shard's
-     * session limits differ from {@code limits}. The command is also needed to close idle sessions if no write has
-     * closed them. Must be called on the apply thread.
+     * limits for client sessions differ from {@code limits}. It is also needed if sessions have been idle for too long
+     * and no write has closed them yet, because applying the command closes them. Must be called on the apply thread.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -424,16 +432,17 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // The chunk carries the current log time rather than the time of the handover. Sessions may have been closed
-        // since the handover, and the log time must not be older than the sessions that are sent with it.
+        // The chunk carries the current log time (the shard's replicated clock), not the time at which the slots were
+        // handed over. Client sessions may have been closed since the handover, and the time in the chunk must not be
+        // earlier than the moment that the chunk's list of sessions describes.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
     }
 
     /**
-     * Determines how many of the shard's lowest slots a merge can move in one chunk of about {@code bytes} bytes. May
-     * be called from any thread that is allowed to block.
+     * Determines how many slots, starting at the shard's lowest slot, one step of a merge can move if the step is
+     * limited to about {@code bytes} bytes of data. May be called from any thread that is allowed to block.
      *
      * @param upTo the last slot to consider
      * @param mostBytes the larger size limit that applies to a chunk that consists of the first slot alone
@@ -452,7 +461,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return appliedIndex.getAcquire();
     }
 
-    /** Returns the log time in milliseconds since 1970. May be called from any thread. */
+    /**
+     * Returns the log time, which is the largest timestamp of all commands applied so far, in milliseconds since 1970.
+     * May be called from any thread.
+     */
     @Override
     public long logTimeMillis() {
         return state.store.logTimeMillis();
@@ -480,8 +492,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Answers a read that does not need to be linearizable. Unlike {@link #query}, this method reports a key that has
-     * expired by {@code clockMillis} as absent.
+     * Answers a read that does not need to be linearizable. A key that has expired by {@code clockMillis} is reported
+     * as absent, even if the timestamps of the applied commands have not reached its expiry time yet. In that case,
+     * {@link #query} would return {@link QueryResult.NeedsTime}.
      *
      * @param clockMillis the clock of the answering node
      */
@@ -523,8 +536,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             try {
                 return read.apply(present);
             } catch (SlotMovedException e) {
-                // The slot has left this state's store, so retry. The state with the new slot ownership is already
-                // published, or will be in a moment.
+                // The requested slot has just been moved out of the store that this read used. Retry, because the apply
+                // thread has already published the state that reflects the move, or will do so in a moment.
                 LOG.trace("shard {}: {}", shardId, e.getMessage());
                 Thread.onSpinWait();
             } catch (StorageException e) {

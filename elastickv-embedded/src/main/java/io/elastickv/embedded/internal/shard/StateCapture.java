@@ -91,8 +91,8 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     }
 
     /**
-     * Returns the parts. The sessions come first because they are small and can be released as soon as they are
-     * written.
+     * Returns the parts of this view, each of which becomes one file of the checkpoint. The part with the client
+     * sessions comes first, because it is small and its memory can be released as soon as it is written.
      */
     @Override
     public List<Part> parts() {
@@ -133,7 +133,8 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     }
 
     /**
-     * Ends the capture. The apply thread frees the remaining memory later. May be called from any thread. Idempotent.
+     * Closes this copy-on-write view. Memory that this call does not free is freed later by the apply thread. May be
+     * called from any thread. Idempotent.
      */
     @Override
     public void close() {

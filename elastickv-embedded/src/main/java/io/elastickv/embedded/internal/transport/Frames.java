@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The incarnation is a number that increases with every start of a node. A response carries the caller's
  * incarnation, so a response to a request from before a restart never completes a current request.
  *
- * <p>The destination field holds the {@link #token}, a hash that identifies one run of a node. It names the node that
- * the sender expects at the other end, or is 0 if the sender does not know that node. A different process may answer at
- * a host and port after a restart, when another node takes the port, or behind a load balancer. The receiver drops
- * frames that are addressed to a different process.
+ * <p>The destination field identifies the process that the sender expects at the other end. It holds that process's
+ * {@link #token}, a hash that identifies one run of a node, or 0 if the sender does not know the token. The receiver
+ * drops frames that are addressed to another process. This check is needed because a different process may answer at
+ * the same host and port: after a restart, when another node takes the port, or behind a load balancer.
  */
 final class Frames {
     static final short MAGIC = (short) 0xE1A5;
@@ -59,12 +59,15 @@ final class Frames {
     static final byte STATUS_FAILED = 2;
 
     /**
-     * The maximum size of a frame of small items. Together with JGroups' length prefix, it fits into one 64 KiB socket
-     * write.
+     * The maximum size of a frame that batches small messages. Such a frame, together with the length prefix that
+     * JGroups adds, fits into one 64 KiB socket write.
      */
     static final int FRAME_TARGET_BYTES = (64 << 10) - 16;
 
-    /** Items larger than this size are sent in chunks, interleaved with the frames of small items. */
+    /**
+     * Messages larger than this size are sent in chunks, which are interleaved with the frames that batch small
+     * messages.
+     */
     static final int INLINE_ITEM_BYTES = 32 << 10;
 
     static final int CHUNK_BYTES = 128 << 10;
@@ -100,7 +103,10 @@ final class Frames {
         return hash == 0 ? 1 : hash;
     }
 
-    /** Returns the header that is copied into every frame of a node. The sender must fill in the destination. */
+    /**
+     * Returns the header that is copied into every frame that a node sends. The header's destination field is 0, and
+     * the sender must fill it in for each frame.
+     */
     static byte[] encodeHeader(byte[] clusterId, byte[] name, long incarnation, boolean storageless) {
         ByteBuffer out = ByteBuffer.allocate(headerBytes(name.length));
         out.putShort(MAGIC).put(VERSION).put((byte) (storageless ? FLAG_STORAGELESS : 0));
@@ -172,8 +178,8 @@ final class Frames {
     }
 
     /**
-     * Reads the header and positions the buffer at the first item. Returns null if the header is malformed or has
-     * another version.
+     * Reads the header and positions the buffer at the first item. Returns null if the header is malformed or has a
+     * format version other than {@link #VERSION}.
      */
     static @Nullable Header readHeader(ByteBuffer in) {
         if (in.remaining() < headerBytes(1) || in.getShort() != MAGIC || in.get() != VERSION) {

@@ -12,9 +12,11 @@ import org.slf4j.LoggerFactory;
  * Sends and serves RPCs between nodes. Thread-safe, and no method blocks.
  *
  * <p>A request is sent at most once and is not repeated after a lost connection. Requests may be reordered. A request
- * to the local node takes the same path as any other, but without a socket. Requests and replies share frames with the
- * group messages. They are sent immediately, or on the thread's next {@link ClusterChannel#flush()} if the thread has
- * called {@link ClusterChannel#batchSendsOfThisThread()}.
+ * to the local node takes the same path as any other, but without a socket.
+ *
+ * <p>Requests and replies travel in the same network frames as the messages of the Raft groups. Normally, a request or
+ * reply is sent immediately. If the sending thread has called {@link ClusterChannel#batchSendsOfThisThread()}, it is
+ * sent on that thread's next {@link ClusterChannel#flush()}.
  */
 public final class NodeRpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);

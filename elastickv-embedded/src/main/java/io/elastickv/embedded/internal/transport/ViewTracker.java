@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the JGroups views. Reports the names of the nodes that joined or left to the listener, and marks the links
- * whose peer is in the view.
+ * Tracks the JGroups views, which are JGroups' lists of the current cluster members. Tells the listener the names of
+ * the nodes that joined or left. Also records, for each link to another node, whether that node is in the current view.
  */
 final class ViewTracker implements Receiver {
     private static final Logger log = LoggerFactory.getLogger(ViewTracker.class);
@@ -71,9 +71,9 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // Fail the pending RPCs to the departed node, unless the new view contains its name again. In that case,
-            // the link may already belong to the restarted node or to another process with that name, whose RPCs must
-            // not fail.
+            // Fail the pending RPCs to the node that left, unless the new JGroups view has another member with the same
+            // name. That member is the restarted node or another process. It may already be using this link, and the
+            // RPCs to it must not fail.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }

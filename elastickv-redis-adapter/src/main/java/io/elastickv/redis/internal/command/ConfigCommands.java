@@ -117,8 +117,8 @@ final class ConfigCommands {
     }
 
     /**
-     * Returns the value of {@code requirepass}, which only the default user may see. Otherwise, any user who may read
-     * settings could authenticate as the unrestricted default user.
+     * Returns the value of {@code requirepass}, which is the default user's password. Only the default user may see it.
+     * If other users could read it, they could authenticate as the default user, who is unrestricted.
      */
     private String passwordFor(ClientState client) {
         byte[] password = server.password();

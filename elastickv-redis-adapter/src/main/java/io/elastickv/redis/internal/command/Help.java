@@ -9,7 +9,10 @@ final class Help {
 
     private Help() {}
 
-    /** Returns {@code lines} between the standard heading and the standard entry for {@code HELP} itself. */
+    /**
+     * Returns the reply to a command's {@code HELP} subcommand: a heading that names the command, then {@code lines},
+     * and then two lines that describe {@code HELP} itself.
+     */
     static Reply reply(String command, List<String> lines) {
         List<Reply> replies = new ArrayList<>(lines.size() + 3);
         replies.add(Reply.simple(command + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));

@@ -76,7 +76,8 @@ final class LongDouble {
             int power = power(exponent);
             BigDecimal significand = new BigDecimal(
                     text.substring(0, text.toLowerCase(Locale.ROOT).indexOf('e')));
-            // A larger exponent is out of range for any significand. Reject it before BigDecimal expands the number.
+            // With an exponent beyond this limit, the number is out of range whatever its nonzero digits are. Reject it
+            // before BigDecimal computes all of its digits.
             if (significand.signum() != 0 && Math.abs(power) > 2 * MAX_TEXT_BYTES) {
                 throw notAFloat();
             }

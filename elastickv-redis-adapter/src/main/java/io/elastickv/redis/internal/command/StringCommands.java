@@ -185,7 +185,7 @@ final class StringCommands {
         try {
             expiry = options.expiry(call, "getex", server.clock());
         } catch (CommandException error) {
-            // As in Redis, an invalid time is an error only if the key exists.
+            // As in Redis, an invalid expiry time is an error only if the key exists.
             call.reply(call.store().metadata(key), found -> {
                 if (found.isPresent()) {
                     throw error;

@@ -17,8 +17,9 @@ final class TlsFailures {
     static Refusal refusal(Throwable failure) {
         Refusal found = Refusal.HANDSHAKE_FAILED;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // Some reasons have no exception type of their own. If the JDK changes these messages, the advice only
-            // becomes less specific.
+            // Some causes of a failed handshake have no exception type of their own and are recognized by the
+            // exception's message. If the JDK changes those messages, the only effect is that the failure is reported
+            // with less specific advice.
             String message = String.valueOf(cause.getMessage());
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
                 return Refusal.EXPIRED_CERTIFICATE;
@@ -27,7 +28,8 @@ final class TlsFailures {
             } else if (message.contains("Empty") && message.contains("certificate chain")) {
                 return Refusal.NO_CERTIFICATE;
             } else if (message.contains("Received fatal alert") || cause instanceof BadPaddingException) {
-                // In TLS 1.3, OpenSSL sends its alert unencrypted, and the JDK reports the alert as a corrupt record.
+                // When an OpenSSL client aborts a TLS 1.3 handshake, it sends its alert unencrypted. The JDK cannot
+                // decrypt the alert and reports it as a corrupt record (BadPaddingException).
                 return Refusal.BROKEN_OFF;
             }
         }

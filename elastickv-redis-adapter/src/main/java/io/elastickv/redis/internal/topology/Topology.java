@@ -19,17 +19,18 @@ import java.util.Optional;
 /**
  * A snapshot of one node's view of the cluster, expressed in the model of Redis Cluster. Immutable.
  *
- * <p>The topology contains only nodes whose adapter address is known. If a shard's leader or the leader's address is
- * unknown, the shard's slots are assigned to another node, which all nodes choose in the same way. This is safe because
- * every node accepts any command and forwards it if necessary.
+ * <p>The topology contains only nodes for which the address of the Redis adapter is known. If a shard's leader or the
+ * leader's address is unknown, the topology reports another node as the owner of the shard's slots. All nodes use the
+ * same rule to choose that substitute. Reporting it is safe, because every node accepts any command and forwards it if
+ * necessary.
  *
  * <p>In Redis, a node is either a master that owns slots or a replica of one master. An Elastickv node, however, can
  * lead some shards and follow others. A node that leads at least one shard is reported as the master of the slots of
  * those shards. A node that leads no shard is reported as a replica, and its master is the leader of the first shard
  * that the node follows.
  *
- * <p>If every node leads a shard, all nodes are therefore reported as masters without replicas. For clients that
- * require replicas, {@link #followers()} provides additional entries.
+ * <p>If every node leads a shard, all nodes are reported as Redis masters, and no master has replicas. For clients that
+ * require replicas, {@link #followers()} lists nodes a second time, as replicas.
  */
 public final class Topology {
 
@@ -197,7 +198,10 @@ public final class Topology {
                         .orElseThrow());
     }
 
-    /** Returns the ID of the master for a node that leads no shard, or an empty result if the node has no replicas. */
+    /**
+     * For a node that leads no shard, returns the ID of the Redis master that the node is reported to replicate. The
+     * result is empty if the node stores no replica of any shard.
+     */
     private static Optional<String> followed(String name, List<ShardInfo> shards, Map<String, Address> addresses) {
         for (ShardInfo shard : shards) {
             if (shard.replicas().contains(name)) {
@@ -242,10 +246,12 @@ public final class Topology {
     }
 
     /**
-     * Returns additional entries that list nodes a second time, as replicas with a different ID, for clients that
-     * require each master to have replicas. A node has one entry for each master that leads a shard that the node
-     * follows. The entry is omitted if {@link #nodes()} already lists the node as a replica of that master. Clients can
-     * safely read from these nodes, because any node can serve reads of any key.
+     * Returns additional entries for clients that require each Redis master to have replicas. Each entry lists a node a
+     * second time, under a different ID, as a replica of a master. Clients can safely read from these nodes, because
+     * any node can serve reads of any key.
+     *
+     * <p>If node A follows any shard that node B leads, there is one entry for A as a replica of B. The entry is
+     * omitted if {@link #nodes()} already lists A as a replica of B.
      */
     public List<Node> followers() {
         return followers;

@@ -13,9 +13,10 @@ import org.slf4j.LoggerFactory;
  * instead if that executor rejects the task because it is full or shut down, or if the executor terminates without
  * running the task.
  *
- * <p>The supplied executor is application code too: its {@code execute} method may block until there is room, or may
- * run the task directly. This class therefore calls it only from threads that may block. It never calls the executor
- * from an event loop, because the task may be waiting for that loop. Thread-safe.
+ * <p>Like the callbacks, the executor is application code: its {@code execute} method may block until its queue has
+ * room, or may run the task on the calling thread. This class therefore calls {@code execute} only from threads that
+ * may block. It never does so from an event loop, because a callback may be waiting for that loop. This class is
+ * thread-safe.
  */
 final class CallbackExecutor implements Executor {
 

@@ -44,9 +44,10 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
     }
 
     /**
-     * Returns how long the checkpoint writer pauses, as a multiple of the time that it has just worked. The pauses get
-     * shorter as checkpoints fall behind. There are no pauses if a checkpoint is being waited for or the log is too
-     * large. With a factor of three, checkpoints hardly slow down writes on busy processors (docs/benchmarks.md).
+     * Returns how long the checkpoint writer pauses, as a multiple of the time that it has just worked. The result is
+     * normally 3, with which checkpoints hardly slow down writes even on busy processors (docs/benchmarks.md). The
+     * result drops as checkpoints become overdue. It is 0 if something is waiting for a checkpoint or the log is too
+     * large.
      *
      * @param urgency the amount of log written, as a multiple of the amount that makes a checkpoint due
      */

@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
  */
 final class ChunkSender {
 
-    /** Runs a task that takes milliseconds outside the event loop, and reports a failure to {@code answer}. */
+    /**
+     * Runs a task on a thread other than the event loop, because the task takes milliseconds. If the task fails,
+     * reports the failure to {@code answer}.
+     */
     interface Later {
         void run(Consumer<Answer> answer, Runnable task);
     }
@@ -35,8 +38,8 @@ final class ChunkSender {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkSender.class);
 
     /**
-     * The timeout for a command sent to the target shard. It is shorter than the time after which the placement driver
-     * assumes that a merge step was not executed.
+     * The timeout for a command sent to the target shard. The placement driver, which coordinates the merge, waits
+     * longer than this before it assumes that a step of the merge was not executed.
      */
     private static final long TAKE_IN_NANOS = 3_000_000_000L;
 
@@ -44,14 +47,17 @@ final class ChunkSender {
     private static final int ENVELOPE_BYTES = 32;
 
     /**
-     * The maximum number of retries when the target's leader refuses a part of a chunk. The retries end after about one
-     * second, because the target may have a new leader by then.
+     * The maximum number of retries when the leader of the target shard refuses one part of the data that a merge
+     * moves. The retries end after about one second, because another node may lead the target shard by then.
      */
     private static final int MAX_REFUSALS = 20;
 
     private static final long AFTER_REFUSAL_NANOS = 50_000_000L;
 
-    /** The low bits of an attempt's ID hold a counter. The remaining bits hold the Raft term. */
+    /**
+     * The number of low bits that hold a counter in the ID of an attempt to send the data in parts. The remaining bits
+     * of the ID hold the Raft term.
+     */
     private static final int ATTEMPT_BITS = 24;
 
     private final ReplicaChanges.Calls calls;
@@ -68,7 +74,8 @@ final class ChunkSender {
     }
 
     /**
-     * Reads the slots that were given away and sends them to the target shard.
+     * Reads the data of the slots that the source shard has given up in a merge, and sends the data to the target
+     * shard.
      *
      * @param term the Raft term in which this node leads the source shard
      * @param sessions the source shard's client sessions
@@ -96,7 +103,8 @@ final class ChunkSender {
                     request.first(),
                     request.last(),
                     bytes);
-            // The ID is unique because a term has only one leader, and that leader counts its attempts.
+            // The ID combines the Raft term with a counter. It is unique because a term has only one leader, and that
+            // leader increments the counter for each attempt to send the data.
             long attempt = term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
             List<Command> parts = parts(request, ChunkParts.of(piece, sizes.partBytes()), attempt);
             sendPart(request, host.loop(), parts, 0, 0, ended);
@@ -122,9 +130,10 @@ final class ChunkSender {
     }
 
     /**
-     * Sends one part, and sends the next part once the target has applied it. A part that a busy leader refuses is
-     * retried for a while, because otherwise a transfer under load might never finish. If the retries are exhausted or
-     * a part is lost, the next attempt starts again from the first part.
+     * Sends one part of the data, and sends the next part once the target shard has applied it. If the target's leader
+     * is busy and refuses a part, the part is retried for a while, because otherwise a transfer under load might never
+     * finish. If the retries are exhausted or a part is lost, this transfer fails, and a later transfer starts again
+     * from the first part.
      */
     private void sendPart(
             OwnershipProtocol.Absorb request,

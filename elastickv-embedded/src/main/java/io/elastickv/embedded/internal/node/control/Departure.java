@@ -9,11 +9,13 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 
 /**
- * Announces that this node is closing, before the node transfers its leaderships. Otherwise the placement driver would
- * transfer the leaderships back while the node is still reachable.
+ * Announces to the other nodes that this node is closing, before it transfers its Raft leaderships to them. Without the
+ * announcement, the placement driver, which balances the leaders, would transfer the leaderships back while this node
+ * is still reachable.
  *
- * <p>A leader of an earlier release ignores the announcement. However, such a leader still queries the target node
- * before every leadership transfer, and a closing node refuses that query. Thread-safe.
+ * <p>A Raft leader that runs an earlier release of Elastickv ignores the announcement. Such a leader still cannot
+ * transfer its leadership to a closing node: it asks the target node before every transfer, and a closing node refuses.
+ * This class is thread-safe.
  */
 public final class Departure {
 
@@ -48,7 +50,8 @@ public final class Departure {
 
                 @Override
                 public void failure(RpcFailure failure) {
-                    // The peer does not support the method, or will soon notice that this node has closed.
+                    // The failure can be ignored. Either the peer does not support this announcement, or it will soon
+                    // notice by itself that this node has closed.
                 }
             });
         }

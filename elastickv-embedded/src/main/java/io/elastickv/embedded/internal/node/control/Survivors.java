@@ -18,13 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements this node's part in recovering from a lost majority. The node reports its replicas, and restarts a group
- * from one of them on request.
+ * Implements this node's part in recovering a Raft group that has lost the majority of its replicas. The node reports
+ * the state of its own replicas. On request, it restarts a group from its replica of that group.
  *
- * <p>The chosen replica becomes the only member of its group, under a new identity. If former members return, their
- * messages are addressed to an identity that no longer exists, and their votes are not counted. The new configuration's
- * version is far higher than any version that the former members could have reached. A node that receives both
- * configurations therefore treats the new one as the later one.
+ * <p>The replica from which a group is restarted becomes the group's only member, under a new member ID. If former
+ * members return, their messages are addressed to an ID that no longer exists, and their votes are not counted.
+ *
+ * <p>The new Raft configuration gets a version number far higher than any that the former members could have reached. A
+ * node that receives both the new configuration and one from a former member therefore treats the new one as more
+ * recent.
  *
  * <pre>
  * left     response: count u16 | each: group i32, last term i64, last index i64, log time i64, usable u8,

@@ -65,7 +65,8 @@ public final class LocalGroups {
     }
 
     /**
-     * Returns the interface through which an export reads the local replica of {@code shard}, or null if there is none.
+     * Returns the interface through which a backup reads the local replica of {@code shard}, or null if this node has
+     * no open replica of the shard.
      */
     public @Nullable ExportableShard exportable(int shard) {
         ShardHost host = hosts.get(shard);
@@ -73,8 +74,9 @@ public final class LocalGroups {
     }
 
     /**
-     * Returns whether this node has at least one shard and all of its shards are quiescent. The catalog, which is never
-     * quiescent, is ignored.
+     * Returns whether this node has at least one shard and all of its shards are quiescent, which means idle and
+     * without heartbeats. The catalog, the Raft group that holds the cluster's metadata, is never quiescent and is
+     * ignored.
      */
     public boolean areQuiescent() {
         boolean any = false;
@@ -123,7 +125,8 @@ public final class LocalGroups {
             }
             try {
                 if (waiting || handing) {
-                    // Also sleep once after the last transfer, because the new leader may need this node's vote.
+                    // Sleep once more after this node has given up its last leadership, because the successor may still
+                    // need this node's vote to win its election.
                     TimeUnit.MILLISECONDS.sleep(20);
                 }
             } catch (InterruptedException e) {

@@ -31,9 +31,10 @@ import org.slf4j.LoggerFactory;
  * Further replicas are created when a shard's leader requests them. A replica that is no longer a member of its group
  * is removed together with its data.
  *
- * <p>The replica list in the data directory is authoritative. The list is written before a replica is created and
- * before the data of a removed replica is deleted. The next startup completes an interrupted deletion. A replica
- * therefore never starts empty under an identity that may already have voted or acknowledged entries.
+ * <p>A list in the data directory determines which replicas this node has. A replica is added to the list before it is
+ * created, and is removed from the list before its data is deleted. If the deletion is interrupted, the next startup
+ * completes it. A listed replica has therefore never had its data deleted, so no replica starts empty under an identity
+ * that may already have voted or acknowledged entries.
  *
  * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
  * that thread starts.
@@ -43,8 +44,9 @@ public final class LocalReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
     /**
-     * How long a new replica may wait to be added to its group before it is considered abandoned. A leader adds a
-     * replica immediately after it was created, and requests the replica again if adding it failed.
+     * How long a new replica may wait to be added to its group before it is considered abandoned. A leader normally
+     * adds a replica immediately after the replica was created. If that fails, the leader asks this node for the
+     * replica again.
      */
     private static final long FORGOTTEN_NANOS = 10_000_000_000L;
 
@@ -70,7 +72,10 @@ public final class LocalReplicas {
     private final ReplicaRemoval removal;
     private final ReplicaReopener reopener;
 
-    /** The shards whose local replica is to continue as the only member, with the version of the new configuration. */
+    /**
+     * The shards whose local replica is to be reopened as the only member of its Raft group. Each shard is mapped to
+     * the version of the group's new configuration.
+     */
     private final Map<Integer, Long> alone = new ConcurrentHashMap<>();
 
     /**
@@ -103,9 +108,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Recovers the replicas in the data directory, but does not start them. For a directory that is new to the cluster,
-     * first stores the replica list that the layout specifies; the caller stores the layout afterwards. Blocks until
-     * the states of all replicas have been read.
+     * Recovers the replicas in the data directory, but does not start them. If the directory is new to the cluster,
+     * this method first stores the list of replicas that {@code layout} assigns to this node. The caller must then
+     * store {@code layout} itself. Blocks until the states of all replicas have been read.
      *
      * @param known whether the directory already contained the layout, which means that it has been part of the cluster
      *     before
@@ -117,9 +122,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // Replaying a parent's log may have created child replicas that are not yet in the replica list on disk.
-            // Such a child is recorded only in the parent's log, which may be truncated once the child has a
-            // checkpoint. The list must therefore be saved before any child is reported as durable.
+            // Replaying a split from a shard's log may have created a child replica that is not yet in the replica list
+            // on disk. Only the parent shard's log records that this child exists, and that log may be truncated once
+            // the child is reported to have a checkpoint. The list must therefore be saved before any such report.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -131,8 +136,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Creates the replicas of {@code shards}, each parent before its children. Replaying a parent's log may produce the
-     * initial state of a child, including a child that is not in the replica list yet.
+     * Creates the replicas of {@code shards}. A shard that has split (the parent) is created before the shards that
+     * were split off from it (its children), because replaying the parent's log may produce a child's initial state.
+     * The replay may also produce a child that is not yet in this node's list of replicas.
      */
     private List<ShardHost> createAll(Set<Integer> shards) {
         List<ShardHost> made = new ArrayList<>();
@@ -181,8 +187,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Returns whether a child replica is registered but never received its initial state. Either its parent has not
-     * applied the split yet, or the parent skipped the split by installing a later snapshot.
+     * Returns whether the shard was split off from a parent shard, and its replica is in this node's replica list but
+     * never received its initial state. Either the parent's local replica has not applied the split yet, or it skipped
+     * the split by installing a later snapshot.
      */
     private boolean isYetToBegin(int shard) {
         return register.origin(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
@@ -193,8 +200,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Requests checkpoints of new child replicas, and notifies each parent once its child is durable. Must be called a
-     * few times a second.
+     * Requests a checkpoint of each replica that a split has just created. Once the checkpoint exists, notifies the
+     * parent shard that its log is no longer needed to recover that replica. Must be called a few times a second.
      */
     public synchronized void checkChildren() {
         children.checkChildren();
@@ -210,14 +217,17 @@ public final class LocalReplicas {
         running.refresh(shard);
     }
 
-    /** Returns the key of the local replica of {@code shard}, or null if there is none. */
+    /**
+     * Returns the key that distinguishes this node's replica of {@code shard} from its earlier replicas of that shard,
+     * or null if the node has no replica of the shard.
+     */
     public @Nullable ReplicaKey key(int shard) {
         return register.key(shard);
     }
 
     /**
-     * Creates a replica of {@code shard} at the request of its leader, which then adds it as a learner under
-     * {@code key}.
+     * Creates a replica of {@code shard} at the request of the shard's leader. The leader then adds the replica to the
+     * group as a learner, with {@code key} as part of its member ID.
      *
      * @param requestedOrigin the shard's split origin as the leader knows it, or null for a shard that the cluster was
      *     formed with
@@ -239,9 +249,9 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is in the replica list but never received its initial state, because the local parent skipped
-            // the split by installing a snapshot. The replica has never voted or acknowledged an entry, so it can start
-            // empty under its existing key.
+            // The replica is in this node's replica list but never received its initial state. That state comes from a
+            // split of the parent shard, and the parent's local replica skipped the split by installing a snapshot. The
+            // listed replica has never voted or acknowledged an entry, so it can start empty and keep its member ID.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
@@ -256,7 +266,7 @@ public final class LocalReplicas {
         try {
             host = factory.create(register.request(shard, null), Math.max(1, hosts.size()));
         } catch (RuntimeException e) {
-            // The replica has not voted or acknowledged an entry, so its key may be used again.
+            // The replica has not voted or acknowledged an entry, so a later replica may safely use the same member ID.
             register.undo(before);
             throw e;
         }
@@ -266,8 +276,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. See
-     * {@code Survivors}.
+     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. {@code Survivors}
+     * uses this method to recover a group that has lost its majority.
      *
      * @param version the version of the new configuration
      * @return false if this was already scheduled
@@ -297,7 +307,7 @@ public final class LocalReplicas {
         running.end(host, stop -> reopener.open(host, stop, failed -> replace(failed, handed)));
     }
 
-    /** Returns the shards whose log must be replayed to recreate a failed child replica. */
+    /** Returns the shards whose log must be replayed because it contains the split that recreates a failed replica. */
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();
         for (ShardHost host : hosts.values()) {
@@ -308,7 +318,10 @@ public final class LocalReplicas {
         return parents;
     }
 
-    /** Creates the replica that replaces {@code failed}. If {@code handed} is not null, starts from that state. */
+    /**
+     * Creates the replica that replaces {@code failed}. If {@code handed} is not null, it holds the state that a split
+     * of the parent shard produced, and the new replica starts from that state.
+     */
     private void replace(ShardHost failed, SplitOffs.@Nullable Handed handed) {
         int shard = failed.group().groupId();
         Long version = ReplicaReopener.hasStateOfItsOwn(failed) ? alone.get(shard) : null;
@@ -363,9 +376,9 @@ public final class LocalReplicas {
                 register.removeUnused(shard);
                 delete(shard);
             } else if (committed != null && !running.isYetToStart(shard) && isGone(committed, entry.getValue())) {
-                // Delay the removal in two cases. A leader that has removed itself from the group must first transfer
-                // its leadership. A shard that has split must keep its replica until the child shards no longer need
-                // its log for recovery.
+                // Delay the removal in two cases. If this replica is still the leader, although it has removed itself
+                // from the group, it must first transfer its leadership. If the shard has split, the replica must stay
+                // until the shards that were split off no longer need its log for recovery.
                 boolean needed = host != null
                         && (host.group().status().role() == Role.LEADER
                                 || !host.stateMachine().unsafeChildren().isEmpty());
@@ -377,8 +390,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Removes the local replica of a shard that is permanently gone because it owns no slots. No replica of the shard
-     * is ever created on this node again.
+     * Removes the local replica of a shard that has given up all its slots and has thereby ceased to exist. No replica
+     * of the shard is ever created on this node again.
      *
      * @return a description of the condition that delays the removal, or null if nothing of the shard is left on this
      *     node

@@ -71,8 +71,8 @@ public final class CatalogEdit {
     public CatalogEdit end(PastOperation past) {
         running.put(past.id(), null);
         // The history of finished operations is bounded, and discards the operations with the earliest end times first.
-        // To keep a new record from being discarded early, its end time is never lower than earlier end times, even if
-        // the clock goes backwards.
+        // If the clock has gone backwards, the operation that just ended could be discarded too early. To prevent that,
+        // its end time is raised to at least the latest end time recorded so far.
         long least = ended.isEmpty()
                 ? from.lastEndMillis()
                 : ended.get(ended.size() - 1).endedMillis();

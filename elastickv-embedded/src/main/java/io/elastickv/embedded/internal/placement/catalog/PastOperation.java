@@ -35,8 +35,8 @@ public record PastOperation(
         /** The operation was rolled back and had no lasting effect. */
         UNDONE(2),
         /**
-         * The operation could be neither completed nor fully rolled back. The planner handles the remaining partial
-         * changes.
+         * The operation could be neither completed nor fully rolled back. The planner, which decides on new operations,
+         * later deals with the partial changes that remain.
          */
         FAILED(3);
 

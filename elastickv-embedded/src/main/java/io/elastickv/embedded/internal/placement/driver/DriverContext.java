@@ -12,8 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The context in which the driver executes steps. The context combines one revision of the catalog, the cluster's
- * observed state at one instant, and the available actions.
+ * Everything that the placement driver needs to execute a step of an operation, such as a replica move. It combines one
+ * revision of the catalog (the cluster's metadata), the cluster's state as observed at one instant, and the actions
+ * that the driver can take.
  *
  * @param period the time span in which this driver has been the only writer of the catalog; a node that was never
  *     reachable counts as down since the start of this span

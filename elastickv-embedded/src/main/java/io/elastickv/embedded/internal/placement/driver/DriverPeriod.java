@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The period in which one driver has been the only writer of the catalog. This class translates the timestamps that
- * earlier drivers left in the catalog to the current driver's clock. Instances are immutable.
+ * The period in which one placement driver has been the only writer of the catalog, which holds the cluster's metadata.
+ * This class translates the timestamps that earlier drivers left in the catalog to the current driver's clock.
+ * Instances are immutable.
  *
  * <p>The clocks of earlier drivers may be wrong by hours, so their timestamps are never compared directly with the
  * current driver's clock. Instead, the driver assumes that the last catalog revision of its predecessor was written at
@@ -67,9 +68,9 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns the time since which this driver has seen the operation at its current step. If the step began under an
-     * earlier driver, the result is the time at which this driver took over. The time spent under earlier drivers thus
-     * never counts towards aborting the operation.
+     * Returns the time at which the operation's current step began. If the step began under an earlier driver, the
+     * result is the time at which this driver took over. Time spent under earlier drivers thus never counts towards the
+     * timeout that aborts the operation.
      */
     long seenSince(CatalogOperation operation) {
         long stamp = operation.at().sinceMillis();

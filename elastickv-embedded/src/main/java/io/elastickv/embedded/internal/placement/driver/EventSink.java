@@ -16,8 +16,8 @@ public interface EventSink {
     void ended(PastOperation operation);
 
     /**
-     * Reports a decision that is not an operation, such as a change to a node or a setting. The argument is a sentence
-     * for operators.
+     * Reports a decision such as a change to a node or a setting. Operations, such as splits and replica moves, are
+     * reported through {@link #began} and {@link #ended} instead. The argument is a sentence for operators.
      */
     void decided(String what);
 

@@ -9,21 +9,26 @@ import java.util.List;
  * The rule then balances the number of replicas, preferring to move replicas that have almost no load.
  *
  * <p>Moving data is expensive, so a replica is moved to balance the load only if both the short-term and the long-term
- * average show the imbalance. Among the helpful moves, the move with the largest benefit per byte is chosen. A move
- * never makes the spread over zones less even, and only shards whose replicas are all healthy are moved. Cycles are
- * prevented in the same way as in {@link LeaderBalance}.
+ * average load show the imbalance. Among the moves that reduce the imbalance, the rule chooses the one with the largest
+ * reduction per byte copied.
+ *
+ * <p>A move never spreads a shard's replicas less evenly over the zones. A replica is moved only if all replicas of its
+ * shard are healthy.
+ *
+ * <p>As in {@link LeaderBalance}, a move must clearly lower the higher load (or replica count) of the two nodes
+ * involved. Replicas therefore cannot move in a cycle while the load is constant.
  */
 final class ReplicaBalance {
 
     /**
-     * The fixed cost of a move, expressed in bytes. The cost covers taking a snapshot and making two configuration
-     * changes.
+     * The fixed cost of moving a replica, expressed as a number of bytes that is added to the shard's size. The cost
+     * stands for taking a snapshot and making two Raft configuration changes.
      */
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * Balancing pauses if more than one node in this many is temporarily unreachable, measured against the number of
-     * active nodes. Unreachable nodes distort the mean load and the mean number of replicas.
+     * Balancing pauses if the number of temporarily unreachable nodes exceeds the number of active nodes divided by
+     * this value. Unreachable nodes distort the mean load and the mean number of replicas.
      */
     private static final int ABSENT_PART = 50;
 
@@ -103,18 +108,20 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns how far a node may deviate from the mean without triggering a move. When the load is balanced, the result
-     * is the configured {@code difference}.
+     * Returns how far a node may deviate from the mean without triggering a move. If this instance balances load, the
+     * result is {@code difference}, the deviation that the settings allow.
      *
-     * <p>When the replica counts are balanced, a difference below two replicas is raised by one replica, to at most
-     * two. A deviation of one replica is thus always tolerated, but an empty node still triggers a move.
+     * <p>If this instance balances replica counts and {@code difference} is below 2, the result is {@code difference +
+     * 1}, but at most 2. Adding 1 ensures that a deviation of one replica is always tolerated. The cap of 2 lets a node
+     * without replicas still trigger a move.
      */
     private double tolerated(double difference) {
         return byLoad ? difference : Math.max(difference, Math.min(difference + 1, 2));
     }
 
     /**
-     * Returns whether the short-term load confirms the long-term load, so that data moves only for a lasting imbalance.
+     * Returns whether the node's short-term load is also too high (or too low, if {@code high} is false), like its
+     * long-term load. This check ensures that data moves only for a lasting imbalance.
      */
     private boolean agrees(int node, boolean high) {
         if (!byLoad) {
@@ -127,7 +134,7 @@ final class ReplicaBalance {
 
     /**
      * Returns whether the node has just become reachable again and still has its replicas. The load of such a node is
-     * low because it has lost its leaderships, so it should regain those before it receives more replicas.
+     * low because it has lost its leaderships, so it should lead shards again before it receives more replicas.
      */
     private boolean isReturning(int node) {
         return planning.now - nodes.state(node).livenessSinceMillis()
@@ -169,8 +176,9 @@ final class ReplicaBalance {
     }
 
     /**
-     * Considers the best feasible target for a replica. Targets are tried in ascending order of the metric, so the
-     * first feasible target is the best.
+     * Finds the best node that can take the replica, and records that move if it is better than the best move so far.
+     * Nodes are tried from the lowest load or replica count upwards, so the first node that can take the replica is the
+     * best.
      */
     private void considerAllTargets(int shard, int from) {
         for (int to : ascending) {
@@ -227,7 +235,8 @@ final class ReplicaBalance {
                 && planning.hasCooled(shard)
                 && planning.isHealthy(shard)
                 && shards.replicaCount(shard) >= planning.settings.replicationFactor()
-                // Moving a leader disturbs its clients, which is not justified merely to balance the counts.
+                // Moving the leader's replica disturbs the shard's clients. Evening out the number of replicas per node
+                // does not justify that.
                 && (byLoad || shards.leader[shard] != from || shards.replicaCount(shard) == 1)
                 && planning.budgets.roomOutOf(shards.leader[shard])
                 && planning.budgets.refusesMove(shards.state(shard).sizeBytes()) == null;
@@ -247,9 +256,9 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether a move that is meant to balance the replica counts leaves the nodes' loads acceptable. If
-     * spreading load is not worthwhile at the moment, only the target node is checked and must stay at or below the
-     * mean. Otherwise, both nodes must stay close to the mean.
+     * Returns whether a move that is meant to balance the replica counts leaves the nodes' loads acceptable. Normally,
+     * the loads of both the source node and the target node must stay close to the mean load. If {@link Shortage} finds
+     * that no node needs to shed load, the only condition is that the target's load stays at or below the mean.
      */
     private boolean sparesLoad(int shard, int from, int to) {
         double cost = shards.costOn(shard, from);
@@ -296,8 +305,8 @@ final class ReplicaBalance {
     }
 
     /**
-     * Sorts the active nodes in ascending order of the metric. Draining nodes are omitted, because {@link DrainRule}
-     * empties them.
+     * Sorts the active nodes in ascending order of the quantity being balanced, which is load or replica count.
+     * Draining nodes are omitted, because {@link DrainRule} moves all replicas off them.
      */
     private void sort() {
         List<Integer> order = new ArrayList<>();

@@ -100,7 +100,8 @@ final class MessageDispatch {
                 elections.onTimeoutNow();
             }
         } else if (message instanceof Quiesce) {
-            // This member cannot become quiescent yet, so it makes the leader resume its heartbeats.
+            // The leader has announced that it stops sending heartbeats because the group is idle. This member cannot
+            // do without heartbeats yet, so it makes the leader resume them.
             quiescence.wake(from);
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {

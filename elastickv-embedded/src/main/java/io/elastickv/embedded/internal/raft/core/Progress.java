@@ -27,13 +27,16 @@ final class Progress {
     long sentCommitIndex;
     long sentRound;
     long ackedRound;
-    /** The newest leader lease request that the follower has granted, or 0 if it has granted none. */
+    /** The newest of the leader's requests for a lease that the follower has granted, or 0 if it has granted none. */
     long grantedRequest;
 
-    /** The first index of the log read that is in progress for this follower, or 0 if there is no such read. */
+    /**
+     * If entries are being read from disk to be sent to this follower, the index of the first of those entries.
+     * Otherwise 0.
+     */
     long logReadFrom;
 
-    /** Whether the follower has yet to be sent its first notice that it needs a snapshot. */
+    /** Whether the follower needs a snapshot and the leader has not yet told it so for the first time. */
     boolean snapshotNoticePending;
 
     /** The time at which the follower was last notified that it needs a snapshot. */

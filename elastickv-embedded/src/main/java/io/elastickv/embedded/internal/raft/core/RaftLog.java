@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * The core's in-memory view of its log. The view holds the term of every entry, as runs of equal terms, and caches the
  * newest entries in a ring buffer. Older entries exist only in the log on disk.
  *
- * <p>An entry is evicted from the cache only after it is both durable and committed. An uncommitted entry that was
- * appended since the last restart can therefore be sent without a disk read, and no entry leaves memory before it is on
- * disk.
+ * <p>An entry is evicted from the cache only after it is both durable and committed. No entry therefore leaves memory
+ * before it is on disk. An uncommitted entry can be sent to a follower without a disk read, unless it was appended
+ * before the last restart.
  */
 final class RaftLog {
 

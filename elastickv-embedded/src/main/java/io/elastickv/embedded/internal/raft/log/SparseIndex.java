@@ -6,10 +6,12 @@ import java.util.Arrays;
  * Maps some of a group's entries to their positions in the log. Each indexed entry is called a <em>point</em> and takes
  * 16 bytes. A reader finds any other entry by scanning forward from the preceding point. This class is not thread-safe.
  *
- * <p>An entry is added to the index after 64 entries, after 64 KiB of the group's own records, or after 4 MiB of log,
- * whichever comes first. The group's first entry in a segment, and any entry that replaces another entry, is always
- * indexed. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and are
- * in the same segment.
+ * <p>A new entry is indexed as soon as one of these amounts has been written since the previous indexed entry: 64
+ * entries of this group, 64 KiB of this group's records, or 4 MiB of the log that all groups share.
+ *
+ * <p>Two kinds of entries are always indexed: the group's first entry in each segment file, and any entry that replaces
+ * another entry. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and
+ * are in the same segment.
  */
 final class SparseIndex {
 
