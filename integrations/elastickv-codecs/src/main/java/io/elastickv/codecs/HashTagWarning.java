@@ -16,7 +16,8 @@ final class HashTagWarning {
     private final String typeName;
     private final String remedy;
 
-    // Guarded by this: the latest hash tag, and the hash codes of the different keys that had this tag.
+    // The hash tag of the latest binary key that had one, and the hash codes of the distinct keys that have had the
+    // same tag since it last changed. Both fields are guarded by this object's lock.
     private byte[] lastTag = {};
     private final Set<Integer> keysWithLastTag = new HashSet<>();
 

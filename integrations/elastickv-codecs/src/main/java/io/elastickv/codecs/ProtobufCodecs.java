@@ -15,8 +15,11 @@ import java.io.UncheckedIOException;
  * Codec<User> users = ProtobufCodecs.of(User.getDefaultInstance());
  * }</pre>
  *
- * <p>A codec parses each encoded value, and throws {@link IllegalArgumentException} if the value is unreadable. For the
- * keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}.
+ * <p>After encoding a value, the codec parses the bytes as a check, and throws {@link IllegalArgumentException} if they
+ * cannot be read back.
+ *
+ * <p>To use a codec for the keys of a new map, wrap it in {@link Codecs#withoutHashTag}. Otherwise, braces that occur
+ * in the bytes by chance can put many keys into the same slot.
  */
 public final class ProtobufCodecs {
     private ProtobufCodecs() {}

@@ -8,7 +8,10 @@ import java.util.Optional;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
-/** Holds an entry as it was read, together with the change that one attempt of an operation wants to apply. */
+/**
+ * Holds a cache entry as it was read from the store, together with the change that a cache operation wants to make.
+ * Each attempt of the operation has its own instance.
+ */
 final class Draft<K, V> implements MutableEntry<K, V> {
     enum Intent {
         NONE,

@@ -46,15 +46,16 @@ final class ExportServer {
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
     /**
-     * How long a prepare request reserves a shard for an export, which keeps new checkpoints from starting. The
-     * exporting node sends its next prepare request or its freeze request well within this time.
+     * How long a shard stays reserved after an export has asked it to prepare. A reserved shard starts no checkpoint.
+     * Well within this time, the exporting node either repeats the request or asks the shard to pause its writes for
+     * the export.
      */
     private static final long RESERVED_NANOS = 2_000_000_000L;
 
     /**
-     * The time after an export during which the shard refuses the next export, so that a checkpoint can start.
-     * Consistent scans are exports too. Without this gap, back-to-back scans would prevent checkpoints, and the log
-     * would grow without bound.
+     * The time after an export during which the shard refuses the next export, so that a checkpoint can start. Without
+     * this gap, back-to-back exports (including consistent scans, which are implemented as exports) would prevent
+     * checkpoints, and the log would grow without bound.
      */
     private static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
 
@@ -65,7 +66,7 @@ final class ExportServer {
     private final IntFunction<@Nullable ExportableShard> shards;
     private final ShardExport.SpoolContext context;
     private final Map<Id, ShardExport> exports = new ConcurrentHashMap<>();
-    /** For each shard, the time until which its state is reserved for an export. */
+    /** For each shard, the time until which no checkpoint may start because an export is about to read the shard. */
     private final Map<Integer, Long> reservedNanos = new ConcurrentHashMap<>();
 
     /** For each shard, the time until which exports are refused so that a checkpoint can start. */
@@ -146,8 +147,9 @@ final class ExportServer {
     }
 
     /**
-     * Reserves the shard for an export, unless the shard is leaving time for a checkpoint after the previous export.
-     * Returns whether the export can take its snapshot of the shard immediately.
+     * Reserves the shard for an export, which keeps new checkpoints from starting. Returns whether the export can take
+     * its snapshot of the shard immediately. For a short time after the previous export, this method reserves nothing
+     * and returns false, so that a checkpoint can start.
      */
     private boolean reserve(int id, ExportableShard shard) {
         long now = System.nanoTime();
@@ -193,7 +195,8 @@ final class ExportServer {
 
     private void end(ByteBuffer payload, Responder responder) {
         Request request = BackupProtocol.request(payload);
-        // A failed export stays in the map until this request, so that other requests can report why it failed.
+        // Even a failed export is removed only by this end request, so that earlier requests for the export can be
+        // answered with the reason for the failure.
         ShardExport export = exports.remove(new Id(request.export(), request.shard()));
         if (export != null) {
             export.end("the export was ended by the node that started it");
@@ -266,9 +269,10 @@ final class ExportServer {
 
     /**
      * Returns whether an export holds a copy-on-write view of the shard or has reserved the shard. In that case no
-     * checkpoint should start, because a shard supports only one such view at a time. An export needs all shards at
-     * once. Without reservations, an export could therefore never start on a node that is always writing a checkpoint
-     * of some shard.
+     * checkpoint should start, because a checkpoint needs such a view too, and a shard supports only one at a time.
+     *
+     * <p>Reservations are necessary because an export needs views of all shards at once. Without them, an export could
+     * never start on a node that is always writing a checkpoint of some shard.
      */
     boolean isReserved(int shard) {
         Long until = reservedNanos.get(shard);

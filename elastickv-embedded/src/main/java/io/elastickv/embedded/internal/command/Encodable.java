@@ -6,7 +6,10 @@ import io.elastickv.embedded.internal.codec.Writable;
 /** A record that is encoded as a type code followed by its fields. */
 interface Encodable extends Writable {
 
-    /** Returns the code that identifies the record's type to the decoder. A code is never reused. */
+    /**
+     * Returns the number that is written before the fields and tells the decoder which record type follows. A number is
+     * never reused for another type.
+     */
     int type();
 
     /** Writes the fields, if there are any. */

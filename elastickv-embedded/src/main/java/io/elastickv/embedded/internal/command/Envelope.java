@@ -21,7 +21,10 @@ public record Envelope(
         }
     }
 
-    /** Creates an envelope for a session that the applying shard opened, or for no session. */
+    /**
+     * Creates an envelope with {@code openedMillis} set to 0. Use this constructor if the command has no client
+     * session, or if the session was opened on the shard that will apply the command.
+     */
     public Envelope(long sessionId, long sequence, long ackedBelow, long timeMillis, Command command) {
         this(sessionId, 0, sequence, ackedBelow, timeMillis, command);
     }

@@ -163,9 +163,9 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /**
-     * A key has expired by the leader's clock, but the latest timestamp in the log is still before the expiry. The
-     * caller must propose {@link Command.AdvanceTime} and repeat the query after that command is applied. Otherwise a
-     * later read from another replica could return the expired key again.
+     * The query cannot be answered yet, because a key has expired by the leader's clock but not by the latest timestamp
+     * in the log. The caller must propose {@link Command.AdvanceTime} and repeat the query after that command is
+     * applied. If the key were reported as expired now, a later read from another replica could still return it.
      *
      * @param millis the time to propose
      */

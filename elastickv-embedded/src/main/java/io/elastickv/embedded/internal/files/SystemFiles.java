@@ -103,14 +103,15 @@ final class SystemFiles implements NodeFiles {
         try {
             directories.force(directory);
         } catch (AccessDeniedException e) {
-            // Windows cannot open a directory as a file, and it journals directory entries anyway. On a POSIX file
-            // system, the exception means that the directory's permissions are wrong.
+            // Ignore the exception on Windows, which cannot open a directory as a file and needs no directory sync
+            // because it journals directory entries. On a POSIX file system, the exception means that the directory's
+            // permissions are wrong.
             if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
                 throw e;
             }
         } catch (IOException e) {
-            // Some network file systems return EINVAL because a directory needs no sync. Java exposes only the text of
-            // that error. PostgreSQL ignores the error too (fsync_fname_ext).
+            // Ignore EINVAL, which some network file systems return because their directories need no sync. Java
+            // exposes only the error's text, not its number. PostgreSQL ignores the error too (fsync_fname_ext).
             if (!"Invalid argument".equals(e.getMessage())) {
                 throw e;
             }

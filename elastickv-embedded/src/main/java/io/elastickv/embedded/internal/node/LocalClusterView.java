@@ -191,8 +191,8 @@ final class LocalClusterView implements ClusterView {
     }
 
     /**
-     * Returns the reason why every request through this node fails, or null if there is no such outage. An outage is
-     * possible even if all of the node's replicas are complete.
+     * Returns the reason why every request through this node fails, or null if there is no such outage. Requests can
+     * fail even if this node's replicas have all their data, for example if the node is cut off from the cluster.
      */
     private @Nullable String outage() {
         String reason = failure.get();
@@ -262,7 +262,8 @@ final class LocalClusterView implements ClusterView {
 
     @Override
     public ClusterListener.Registration subscribe(ClusterListener listener) {
-        // Each subscription gets its own object, so that closing a subscription twice cannot remove another one.
+        // Wrap the listener in a new object for each subscription. If the same listener is subscribed twice, closing
+        // one subscription twice then cannot remove the other.
         ClusterListener subscription = event -> listener.onEvent(event);
         add(subscription);
         return () -> events.remove(subscription);

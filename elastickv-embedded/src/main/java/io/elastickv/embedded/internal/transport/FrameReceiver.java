@@ -130,7 +130,10 @@ final class FrameReceiver implements NodeTcp.Listener {
         }
     }
 
-    /** Like {@link #frame}, for a frame that an event loop has read directly from its own connection to the peer. */
+    /**
+     * Like {@link #frame}, for a frame that arrived over the connection for small messages ({@link Wire}), which an
+     * event loop reads directly.
+     */
     void wireFrame(Link link, byte[] bytes, int length) {
         try {
             if (accepts(link.address)) {
@@ -199,8 +202,8 @@ final class FrameReceiver implements NodeTcp.Listener {
             monitor.wake();
         }
         if (received.destination() != 0 && received.destination() != ownToken) {
-            // The frame is for an earlier process at this address. Reply, so that the sender learns the current
-            // identity.
+            // The frame is addressed to an earlier process at this address. Reply, so that the sender learns that this
+            // process has replaced it.
             context.stats().framesStale.increment();
             link.outbox.addStamp(Frames.PONG, -1);
             link.signal();
@@ -215,7 +218,7 @@ final class FrameReceiver implements NodeTcp.Listener {
 
     private void warnOfDuplicateName(Link link) {
         String name = String.valueOf(link.name);
-        Link known = links.named(name); // The result is null if the other process uses this node's own name.
+        Link known = links.named(name); // Null if the duplicated name is the name of this node.
         log.warn(
                 "{}: the process at {} has the name {}, which belongs to the running node at {}. The process gets"
                         + " replies, but is not treated as that node. Give each node a name of its own",

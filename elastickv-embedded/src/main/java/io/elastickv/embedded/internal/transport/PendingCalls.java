@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The RPCs to one peer that are waiting for a reply. Thread-safe.
  *
  * <p>The RPCs are stored in an array, at a position that is computed from their id. Ids increase and are never reused.
- * An id whose position is occupied is skipped, so a lookup takes one array access.
+ * When a new RPC is added, ids whose positions are occupied are skipped. Two RPCs thus never share a position, and a
+ * lookup takes one array access.
  *
  * <p>The deadlines are not sorted. Instead, {@link #earliestDeadlineNanos} is a lower bound of all deadlines, and the
  * array is scanned for expired RPCs only when that time is reached. If RPCs have similar timeouts, this costs one scan
@@ -23,14 +24,20 @@ final class PendingCalls {
 
     /** One pending RPC. */
     static final class Call {
-        /** The value of {@link #frame} while the request is not in a frame yet, or its last chunk has not been sent. */
+        /**
+         * The value of {@link #frame} until the request has been put into an outgoing frame. For a large request that
+         * is sent in chunks, the value lasts until the last chunk has been sent.
+         */
         static final long NOT_IN_A_FRAME = Long.MAX_VALUE;
 
         final RpcCallback callback;
         final long deadlineNanos;
         long id;
 
-        /** The number of the outgoing frame that carries the request. Written under the outbox's lock. */
+        /**
+         * The number of the outgoing frame that carries the request. Written under the lock of the peer's
+         * {@link Outbox}.
+         */
         volatile long frame = NOT_IN_A_FRAME;
 
         Call(RpcCallback callback, long deadlineNanos) {

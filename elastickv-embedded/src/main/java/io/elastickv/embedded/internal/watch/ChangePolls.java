@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the shards for the changes of all watches of a node. Subscribers that are at the same position share one query.
- * Thread-safe.
+ * Polls the shards for the changes of all watches of a node. Subscribers that watch the same keys and have read up to
+ * the same change share one query. Thread-safe.
  */
 public final class ChangePolls {
     private static final Logger LOG = LoggerFactory.getLogger(ChangePolls.class);
@@ -55,8 +55,8 @@ public final class ChangePolls {
     private final Map<Place, List<Receiver>> polls = new HashMap<>();
 
     /**
-     * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared when any watch obtains
-     * a cursor from the cluster again.
+     * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
+     * tell any watch their current position in the change history.
      */
     private volatile boolean waitTimedOut;
 
@@ -98,7 +98,10 @@ public final class ChangePolls {
         waitTimedOut = true;
     }
 
-    /** Registers the watch where necessary and returns the cursor after the latest changes. */
+    /**
+     * Returns a cursor that points just after the latest changes of {@code keys}. A shard that does not record the
+     * changes of these keys yet is first told to do so.
+     */
     CompletableFuture<Cursor> now(Store by, KeySelector keys) {
         SlotRange watched = slotsOf(keys);
         return Futures.all(by.byOwner(watched.first(), watched.last()).stream()

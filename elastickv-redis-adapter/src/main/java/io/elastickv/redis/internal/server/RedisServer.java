@@ -328,7 +328,10 @@ public final class RedisServer implements Server, AutoCloseable {
         pause.end();
     }
 
-    /** Returns whether a request must wait for a pause. If so, {@code resume} is run when the pause ends. */
+    /**
+     * Returns whether a request must wait because of {@code CLIENT PAUSE}. If so, {@code resume} is run when the pause
+     * ends.
+     */
     boolean holds(byte[][] request, Runnable resume) {
         return pause.active() && pause.holds(table.find(request), resume);
     }

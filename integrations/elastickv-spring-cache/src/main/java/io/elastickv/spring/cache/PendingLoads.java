@@ -88,8 +88,9 @@ final class PendingLoads {
             throw e;
         }
         if (settings.isBounded()) {
-            // The value was written directly to the store, which does not trigger the eviction that enforces the map's
-            // maximum size. This compare-and-set never succeeds, and serves only to trigger that eviction.
+            // The loaded value was written through the store instead of the map, and only a write through the map
+            // evicts entries when the map is too large. This compare-and-set never succeeds, and serves only to trigger
+            // that eviction.
             entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
         }
         return loaded.cached ? loaded.value : entries.get(key).orElse(loaded.value);

@@ -30,7 +30,10 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardCheckpoints.class);
 
-    /** How long {@link #close} waits for writes in progress. They end quickly because the group is already closed. */
+    /**
+     * How long {@link #close} waits for checkpoint files that are being written. These writes end quickly because the
+     * Raft group is already closed.
+     */
     private static final long CLOSE_NANOS = 10_000_000_000L;
 
     /** Checkpoints smaller than this size are not logged. */
@@ -109,8 +112,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     @Override
     public Capture capture(long index, long term, Configuration configuration) {
         if (!machine.unsafeChildren().isEmpty()) {
-            // A shard that was split off from this one has no checkpoint yet, so only a replay of the split can restore
-            // that child after a crash. A restart from a new checkpoint of this shard would skip the split.
+            // A shard that was split off from this one has no checkpoint yet. After a crash, it can be restored only by
+            // replaying the split command in this shard's log. If this shard wrote a checkpoint now, the replay would
+            // start after that command.
             throw new IllegalStateException(GroupName.of(group)
                     + ": cannot write a checkpoint until the shards that were split off are durable: "
                     + machine.unsafeChildren());
@@ -277,9 +281,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     /**
      * Selects a checkpoint for another node to fetch, and protects the checkpoint from deletion. The checkpoint must
-     * include at least the log entry {@code leastIndex}. The checkpoint at {@code haveIndex} is preferred, because the
-     * other node has already fetched part of it. Otherwise the newest checkpoint is used. Returns null if no checkpoint
-     * is recent enough.
+     * include at least the log entry {@code leastIndex}. {@code haveIndex} identifies the checkpoint that the other
+     * node has already partly fetched, which is preferred. Otherwise the newest checkpoint is used. Returns null if no
+     * checkpoint is recent enough.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {
@@ -320,7 +324,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     /**
-     * Rejects new writes and waits for the writes in progress. Must be called after the group is closed. Idempotent.
+     * Rejects new writes of checkpoint files and waits for those in progress. Must be called after the group is closed.
+     * Idempotent.
      */
     @Override
     public void close() {

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps of a merge, which moves slots from a source shard to its left neighbor, the target shard (ADR
- * 0016). Each step runs on the leader of the shard that it concerns. Every step is idempotent, so callers may retry.
- * Thread-safe and non-blocking.
+ * Executes the steps of a merge, which moves slots from a source shard to the target shard, which is its neighbor with
+ * lower slots (ADR 0016). Each step runs on the leader of the shard that it concerns. Every step is idempotent, so
+ * callers may retry. Thread-safe and non-blocking.
  */
 public final class SlotMoves {
 
@@ -52,9 +52,9 @@ public final class SlotMoves {
     public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * The default size limits of a merge. The largest slot that can be moved has 64 MiB. Moving that much takes
-         * about two seconds, during which the slot is unavailable. A heap smaller than 768 MB has no room for that much
-         * data, and therefore gets a lower limit.
+         * The default size limits of a merge. A slot can be moved if it holds at most 64 MiB. Moving that much takes
+         * about two seconds, during which the slot is unavailable. If the heap is smaller than 768 MB, the limit is
+         * lower, because the heap has no room for 64 MiB of moving data.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -63,9 +63,9 @@ public final class SlotMoves {
                 CommandLimits.MAX_COMMAND_BYTES);
 
         /**
-         * Returns the size of one part of a merge chunk that is too large for a single log entry. A part is half as
-         * large as the largest allowed command. This lets other commands run between the parts, and leaves room for the
-         * command's envelope.
+         * Returns the size of the parts in which moved slots are sent if their data is too large for a single log
+         * entry. Sending parts lets other commands run in between. A part is half as large as the largest allowed
+         * command, which leaves room for the command's header fields.
          */
         int partBytes() {
             return commandBytes / 2;
@@ -98,7 +98,10 @@ public final class SlotMoves {
         this.readers = readers;
     }
 
-    /** Reports the last slot that fits into a merge chunk that starts at {@code first}, the shard's first slot. */
+    /**
+     * Reports the last slot of the range that the next step of a merge can move within the size limits. The range
+     * starts at {@code first}, which must be the shard's first slot.
+     */
     void measure(int shard, int first, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,
@@ -120,8 +123,8 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Cluster version 1 cannot send the moved slots in several log entries. The slots could outgrow one entry
-            // before the move starts, because the log may already contain large values for them.
+            // Cluster version 1 must send all slots of one merge step in a single log entry. Slots that fit now might
+            // not fit when they are moved, because log entries that are not applied yet may add large values to them.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -144,8 +147,9 @@ public final class SlotMoves {
      * Makes the source shard of a merge stop owning the requested slots, and then sends their data to the target shard.
      * Does neither if the slots have grown too large to be moved in one step.
      *
-     * <p>The placement driver also requests the sending as a separate step. This method does not wait for that request,
-     * because the slots are unavailable until they arrive at the target.
+     * <p>The placement driver later requests the data transfer again by calling {@link #absorb}. This method starts the
+     * transfer without waiting for that call, because the slots are unavailable until their data arrives at the target
+     * shard.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         int shard = request.shard();
@@ -189,8 +193,9 @@ public final class SlotMoves {
     }
 
     /**
-     * Returns a callback that sends the given slots and then reports the result of giving them away, whether or not the
-     * sending succeeded.
+     * Returns the callback for the command that gives slots away. If the command succeeded and the request names the
+     * target shard's leader, the callback first sends the slots' data to that leader. It then passes the command's
+     * result to {@code answer}, even if the data could not be sent.
      */
     private Consumer<Answer> sending(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         return given -> {
@@ -221,7 +226,10 @@ public final class SlotMoves {
                 && given.to() == to;
     }
 
-    /** Reads the slots that were given away and sends them to the leader of the target shard. */
+    /**
+     * Reads the data of the slots that the source shard of a merge has given away, and sends it to the target shard's
+     * leader.
+     */
     void absorb(OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
         int shard = request.shard();
         owners.onLeader(
@@ -297,7 +305,10 @@ public final class SlotMoves {
         throw new IllegalArgumentException("expected a command that absorbs slots");
     }
 
-    /** Deletes the slots that were given away, after the target shard has absorbed them. */
+    /**
+     * Deletes the source shard's copy of the slots that it gave away in a merge. Called after the target shard has
+     * taken the slots over.
+     */
     void drop(int shard, long epoch, Consumer<Answer> answer) {
         owners.onLeader(
                 shard,

@@ -35,7 +35,10 @@ public final class JoinProtocol {
      */
     public record Join(String name, String nodeId, PeerAddress address, String zone, int version, boolean discovers) {
 
-        /** Creates the request of a node that runs the current version and uses no discovery. */
+        /**
+         * Creates the join request of a node that supports the current cluster version and does not use a discovery
+         * mechanism to find its peers.
+         */
         public Join(String name, String nodeId, PeerAddress address, String zone) {
             this(name, nodeId, address, zone, ClusterVersion.CURRENT, false);
         }

@@ -39,15 +39,16 @@ import org.slf4j.LoggerFactory;
  * Coordinates the recovery from a lost majority. For each affected group, this class finds the most complete surviving
  * replica and restarts the group from that replica. Only an operator starts a recovery. Thread-safe; the methods block.
  *
- * <p>A majority counts as lost only after every member has either responded or been named as lost. Otherwise the group
- * might have moved to other nodes without the knowledge of the surviving replicas.
+ * <p>A group's majority counts as lost only after every node of the cluster has either responded or been declared lost
+ * by the operator. A node that has not responded might host the group, because the group might have moved there without
+ * the knowledge of its old replicas.
  */
 public final class LostMajorities {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostMajorities.class);
     private static final long PAUSE_MILLIS = 100;
 
-    /** How much later than this node a survivor may notice that a member has died. */
+    /** The time allowed for the other surviving nodes to notice a member's death after this node has noticed it. */
     private static final long DETECTION_LAG_NANOS = 3_000_000_000L;
 
     /** A group without a majority, with its newest configuration and its most complete surviving replica. */
@@ -101,7 +102,8 @@ public final class LostMajorities {
             return losses;
         }
         losses.forEach(loss -> LOG.warn("node {}: an operator has accepted a loss of data. {}", self, loss.loss()));
-        // Abandon the lost directories first, so that no lost node can return during the recovery.
+        // First declare the data directories of the lost nodes invalid, so that none of these nodes can rejoin with its
+        // old data during the recovery.
         membership.identities().abandon(lostNodes);
         notifyPeers.run();
         while (true) {
@@ -122,7 +124,10 @@ public final class LostMajorities {
         }
     }
 
-    /** Returns the groups without a majority once the survivors confirm the loss. Changes nothing. */
+    /**
+     * Returns the groups that have no majority without {@code lostNodes}. Waits until the surviving nodes confirm that
+     * those nodes are lost. Changes nothing.
+     */
     private List<Group> confirmed(Set<String> lostNodes, long deadlineNanos) {
         long refuseAtNanos = System.nanoTime() + DETECTION_LAG_NANOS;
         while (true) {
@@ -133,8 +138,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // A member that joined without this node's knowledge counts as lost, although the operator has not
-                // named it.
+                // A voter whose node is unknown to this node counts as lost, even though the operator has not declared
+                // it lost. The surviving nodes must confirm that loss too.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);
@@ -253,8 +258,9 @@ public final class LostMajorities {
      * synced to disk. {@code lost} is the number of voters that are gone, and {@code forgetful} is the number of
      * remaining voters that may have lost such entries.
      *
-     * <p>If a group has both kinds of voters, accepting the loss does not always help. The voters that are gone may
-     * have had the missing entries, so the remaining voters would wait for them forever.
+     * <p>If some voters are gone and others may have lost entries, the group may be unable to elect a leader even
+     * though the operator accepts the loss. The missing entries may exist on the voters that are gone, so the remaining
+     * voters would wait for those voters forever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;
@@ -262,7 +268,9 @@ public final class LostMajorities {
         return voters == 0 || (there >= quorum && (there - forgetful >= quorum || forgetful > voters - quorum));
     }
 
-    /** Returns whether the member's data directory is still the current directory of its node. */
+    /**
+     * Returns whether the member's node still uses the data directory in which this member of the group was created.
+     */
     private boolean isThere(String member) {
         String nodeId = membership.identities().nodeIdOf(MemberId.node(member));
         return nodeId != null && ShardMembers.isIn(member, nodeId);

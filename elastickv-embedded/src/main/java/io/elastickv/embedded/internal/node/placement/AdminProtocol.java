@@ -47,8 +47,8 @@ final class AdminProtocol {
          */
         SPLIT(4),
         /**
-         * Merges two adjacent shards. The arguments are the left and the right shard. The response text is the
-         * operation's ID.
+         * Merges two adjacent shards. The arguments are the shard with the lower slots and the shard with the higher
+         * slots. The response text is the operation's ID.
          */
         MERGE(5),
         /**
@@ -67,7 +67,10 @@ final class AdminProtocol {
         LOADS(9),
         /** Cancels the drain of the node named in the argument, if that node is draining. */
         STAY(10),
-        /** Holds or releases the upgrade of the cluster version. The argument is "true" or "false". */
+        /**
+         * Blocks or allows the upgrade of the cluster version. With the argument "true", the cluster keeps its version
+         * even if all members support a later one. The argument "false" allows the upgrade again.
+         */
         HOLD_UPGRADE(11);
 
         private final int code;

@@ -27,7 +27,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Provides the placement driver's observations, which come from gossip and load reports. Thread-safe. */
+/**
+ * Tells the placement driver the current state of the nodes and replicas, based on gossip and load reports.
+ * Thread-safe.
+ */
 final class ClusterObservations implements Observations {
 
     private final String self;
@@ -118,8 +121,8 @@ final class ClusterObservations implements Observations {
                 nodes.put(
                         name,
                         new ObservedNode(
-                                // A node counts as up only once its zone is known. Otherwise it would appear to be in
-                                // no zone.
+                                // Report a node as up only once its zone is known. Otherwise the planner would see a
+                                // running node without a zone.
                                 peers.isUp(name) && reportedZone != null,
                                 peers.sinceMillis(name),
                                 reportedZone == null ? "" : reportedZone,

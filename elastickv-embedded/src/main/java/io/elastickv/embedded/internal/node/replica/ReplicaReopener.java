@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reopens failed replicas from their checkpoints and logs, as a restart of the node would. The cause of the failure may
- * have disappeared, for example if the application had temporarily used up the memory. Until it is reopened, a failed
- * replica does no work, and the node's log must keep the entries that the replica has not applied. The delay doubles
- * after each failed attempt. Thread-safe.
+ * Reopens failed replicas from their checkpoints and logs, as a restart of the node would. Reopening can succeed
+ * because the cause of a failure may be temporary, such as a lack of memory. Until it is reopened, a failed replica
+ * does no work, and the node's log must keep the entries that the replica has not applied. The delay between attempts
+ * doubles after each failed attempt. Thread-safe.
  */
 final class ReplicaReopener {
 
@@ -56,8 +56,8 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica has failed and can be recreated only by replaying its parent's log, because it has
-     * neither its own state nor a peer.
+     * Returns whether the replica has failed and can be recreated only by replaying the log of the shard that it was
+     * split off from. That is the case if it has no stored state of its own and no other member can send it a snapshot.
      */
     static boolean needsItsParent(ShardHost host) {
         return host.group().status().failed() && !hasStateOfItsOwn(host) && !hasPeers(host);
@@ -75,8 +75,8 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica can get a snapshot from another member. A replica that is opened without a state
-     * keeps its log and its vote, and waits for that snapshot.
+     * Returns whether the replica can get a snapshot from another member. If so, the replica can be reopened without
+     * its key-value data. It then keeps its log and its vote, and waits for the snapshot.
      */
     static boolean hasPeers(ShardHost host) {
         return host.group().status().committedConfiguration().members().size() > 1;
@@ -88,7 +88,10 @@ final class ReplicaReopener {
         return present != null && present.inProgress;
     }
 
-    /** Starts an attempt if one is due. If this method returns true, the caller must call {@link #open}. */
+    /**
+     * Starts an attempt to reopen the shard's replica if the delay before the next attempt has passed. If this method
+     * returns true, the caller must call {@link #open}.
+     */
     boolean begin(int shard) {
         long now = nanos.getAsLong();
         Attempts before = attempts.get(shard);
@@ -171,9 +174,9 @@ final class ReplicaReopener {
 
     /**
      * Discards everything that the replica has stored except its term and vote, so that the replica fetches its whole
-     * state from the leader. This is necessary when the group has continued without entries that the replica still has.
-     * If the node crashes midway, the replica loads its newest checkpoint, detects the difference again, and repeats
-     * this step.
+     * state from the leader. This is necessary when the replica still has entries that the rest of the group has lost
+     * and continued without. If the node crashes during this method, the replica loads its newest checkpoint, detects
+     * those entries again, and calls this method again.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(

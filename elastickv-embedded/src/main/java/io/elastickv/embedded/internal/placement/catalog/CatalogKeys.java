@@ -14,8 +14,8 @@ public final class CatalogKeys {
     public static final String PREFIX = "{c}";
 
     /**
-     * The key of the revision record. Every change rewrites this record, on the condition that the record still has the
-     * value that the writer last read.
+     * The key of the record that holds the catalog's revision. Every change to the catalog also rewrites this record,
+     * and succeeds only if the record still has the value that the writer last read.
      */
     public static final String REVISION = PREFIX + "revision";
 
@@ -30,8 +30,8 @@ public final class CatalogKeys {
     static final String OPERATION = PREFIX + "op/";
     static final String PAST = PREFIX + "past/";
     /**
-     * The key prefix of the records that mark shards that were merged away (see {@link Tombstone}). The word "grave" is
-     * part of the released format and must not change.
+     * The key prefix of the records for shards that no longer exist because of a merge (see {@link Tombstone}). The
+     * word "grave" is part of the released format and must not change.
      */
     static final String TOMBSTONE = PREFIX + "grave/";
 

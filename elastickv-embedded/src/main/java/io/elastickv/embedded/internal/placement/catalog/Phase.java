@@ -19,8 +19,9 @@ public enum Phase {
      */
     SPLIT(5),
     /**
-     * After a split, transfers the leadership of the shard that owns the slots to be split off to the intended leader.
-     * That shard can be the new shard or the original shard.
+     * After a split, transfers the leadership of the requested slot range to the node that the operation names. If the
+     * range was at the start of the original shard, the original shard now owns exactly that range. Otherwise, a new
+     * shard does.
      */
     HAND_OVER(6),
     /**
@@ -29,16 +30,16 @@ public enum Phase {
      */
     MEASURE(7),
     /**
-     * In a merge, makes the right shard stop serving the chunk of slots that is recorded in the step. Once this step
-     * has taken effect, the move of the chunk cannot be rolled back.
+     * In a merge, makes the shard with the higher slots stop serving the slot range that {@link #MEASURE} chose. Once
+     * this step has taken effect, the move of that range cannot be rolled back.
      */
     GIVE(8),
     /**
-     * In a merge, makes the left shard take over the chunk of slots that the right shard has stopped serving, together
-     * with its data.
+     * In a merge, makes the shard with the lower slots take over the slot range that its neighbor stopped serving in
+     * {@link #GIVE}, together with the range's data.
      */
     ABSORB(9),
-    /** In a merge, makes the right shard delete its copy of the data that has moved to the left shard. */
+    /** In a merge, makes the shard that gave slots away delete its copy of their data. */
     DROP(10),
     /** Deletes the replicas of a shard that has no slots left. */
     DELETE(11),

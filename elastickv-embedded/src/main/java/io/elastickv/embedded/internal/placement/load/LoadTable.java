@@ -16,17 +16,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest load report of each node, kept on the node that runs the placement driver. A new table is complete as soon
- * as every node has reported once. The only exception is the time for which a shard has been cold (almost idle), which
- * a new table has to start measuring again. A node's last report remains valid for {@link #SILENT_MILLIS}.
+ * The latest load report of each node, kept on the node that runs the placement driver. When the driver moves to
+ * another node, it starts with an empty table, which the next report of each node fills again. Reports do not say how
+ * long a shard has been cold (almost idle), so that measurement restarts from zero. A node's last report remains valid
+ * for {@link #SILENT_MILLIS}.
  *
  * <p>This class is thread-safe. It reads no clock, so callers pass the current time.
  */
 public final class LoadTable {
 
     /**
-     * The age at which a report expires. A node that has missed so many consecutive reports probably has a problem, so
-     * its last report is not trustworthy.
+     * The age at which a report expires. A node that has sent no report for this long probably has a problem, so its
+     * last report is not trustworthy.
      */
     public static final long SILENT_MILLIS = 5_000;
 
@@ -72,7 +73,8 @@ public final class LoadTable {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                // If the previous report has expired, an earlier timestamp means that the node's clock was set back.
+                // Accept a report with an older timestamp once the stored report has expired. After that long, the
+                // older timestamp means that the sender's clock was set back, not that the report was delayed.
                 && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
             byNode.put(report.node(), new Received(report, nowMillis));
@@ -81,8 +83,8 @@ public final class LoadTable {
     }
 
     /**
-     * Discards all reports and the times since which shards have been almost idle, for example because the placement
-     * driver has moved to another node.
+     * Discards all reports, and forgets how long each shard has been almost idle. This is needed, for example, when the
+     * placement driver has moved to another node.
      */
     public synchronized void clear() {
         byNode.clear();

@@ -51,7 +51,10 @@ final class PlanningPass {
         this.shortage = new Shortage(nodes, shards, loads, settings.balance());
     }
 
-    /** Adds a leadership transfer from the shard's current leader. The caller must have checked the budget. */
+    /**
+     * Adds a leadership transfer from the shard's current leader. The caller must have checked that the limits in
+     * {@link #budgets} allow another operation.
+     */
     void transfer(Rule rule, int shard, int to, String reason) {
         ShardState state = shards.state(shard);
         String from = nodes.name(shards.leader[shard]);
@@ -59,8 +62,8 @@ final class PlanningPass {
     }
 
     /**
-     * Adds an operation to the plan, or lists it as not done if the automation level forbids it. The caller must have
-     * checked the budget.
+     * Adds an operation to the plan. If the automation setting forbids the operation, the plan lists it as not done
+     * instead. The caller must have checked that the limits in {@link #budgets} allow the operation.
      */
     void add(Rule rule, Operation operation, String reason) {
         boolean allowed = switch (settings.automation()) {
@@ -97,8 +100,8 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the budget allows another operation that transfers no data. If not, records the reason in the
-     * plan.
+     * Returns whether the limits in {@link #budgets} allow another operation that copies no data, such as a leadership
+     * transfer. If not, records the reason in the plan.
      */
     boolean roomFor(Rule rule, int shard) {
         String refusal = budgets.refusesOperation();
@@ -129,18 +132,19 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the node's load stays at or below the mean after the given cost is added. This limit applies to
-     * moves that are made while no node is short of CPU capacity. A node above the mean would have to shed the load
-     * again as soon as capacity became short.
+     * Returns whether the node's load stays at or below the mean after {@code cost} is added to it. The planner checks
+     * this for moves that it makes while no node is short of CPU capacity. If such a move raised a node above the mean,
+     * the node would have to give the load away again as soon as capacity became short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
     }
 
     /**
-     * Returns whether the total loads of both nodes stay close to the mean after a leadership transfer. The check
-     * applies to transfers that balance only the load from leading shards. If such a transfer unbalanced the total
-     * loads, the balancing of the total load would immediately undo it.
+     * Returns whether the total loads of the nodes {@code from} and {@code to} stay close to the mean after a
+     * leadership transfer between them. The planner checks this for a transfer that is meant to balance only one part
+     * of the load, the cost of leading shards. If that transfer unbalanced the total loads, the planner would
+     * immediately undo it.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
@@ -168,7 +172,10 @@ final class PlanningPass {
                         settings.cooldowns().failureMillis());
     }
 
-    /** Returns whether {@code millis} have passed since the timestamp, as defined by {@link ShardStamps#hasPassed}. */
+    /**
+     * Returns whether at least {@code millis} have passed since {@code stampMillis}. See {@link ShardStamps#hasPassed}
+     * for timestamps in the future.
+     */
     boolean hasPassed(long stampMillis, long millis) {
         return ShardStamps.hasPassed(stampMillis, now, millis);
     }
@@ -224,7 +231,7 @@ final class PlanningPass {
         return voters / 2 + 1;
     }
 
-    // The following methods apply the expected effects of an operation to the model.
+    // The following methods update this pass's model of the cluster as if an operation had already completed.
 
     private void expect(Operation operation) {
         if (!(operation instanceof Operation.OfShard of)) {

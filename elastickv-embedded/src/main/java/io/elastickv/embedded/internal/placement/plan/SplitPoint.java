@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot with more than half of the shard's load becomes a shard of its own. If there is no such slot, the shard is
  * cut in two at the slot boundary that divides the load most evenly. A heavily loaded slot near the middle can make
- * every such cut too uneven. In that case, the new shard gets a range of consecutive slots from the interior, without
- * the slots on either side of that range.
+ * every such cut too uneven. In that case, the shard is cut in two places, and the new shard gets the slots between the
+ * two cuts.
  *
- * <p>A replica stores its slots in buckets of 256 slots. A split at a boundary between buckets is preferred to a
- * slightly more even split inside a bucket. Whole buckets pass to the new shard without copying. The entries of a
- * divided bucket have to be moved afterwards, on the event loop that also serves requests.
+ * <p>A replica stores its slots in buckets of 256 slots. A split passes whole buckets to the new shard without copying.
+ * If a split divides a bucket, that bucket's keys and values have to be moved afterwards, on the event loop that also
+ * serves requests. A split between buckets is therefore preferred to a slightly more even split inside a bucket.
  *
  * @param childSlots the slots of the new shard
  * @param part the new shard's fraction of the load, from 0 to 1
@@ -27,8 +27,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     static final int SLOTS_OF_BUCKET = 256;
 
     /**
-     * The additional imbalance that is accepted in order to split at a boundary between storage buckets, compared with
-     * the most even split.
+     * How much greater the {@link #imbalance} of a split between storage buckets may be than that of the most even
+     * split.
      */
     private static final double BORDER_ALLOWANCE = 0.1;
 
@@ -95,8 +95,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Chooses a split that moves the shard's last slots, with about the fraction {@code part} of the load, to the new
-     * shard. Returns null if no such split comes close to that fraction or if the slots' loads are unknown.
+     * Chooses a split that moves the shard's highest slots to the new shard, such that they carry about the fraction
+     * {@code part} of the load. Returns null if no split comes close to that fraction or if the slots' loads are
+     * unknown.
      */
     static @Nullable SplitPoint tail(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);
@@ -125,8 +126,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Returns a split that moves the range of consecutive slots whose load is closest to half of the total. The range
-     * is found with two pointers. Returns {@code best} if no range gives a more even split.
+     * Finds the range of consecutive slots whose load is closest to half of the total, using a sliding window. Returns
+     * the split that moves this range to the new shard, or {@code best} if {@code best} is at least as even.
      */
     private static SplitPoint window(int[] slot, double[] before, double total, SplitPoint best) {
         double distance = best.imbalance() * total;

@@ -16,18 +16,18 @@
  *
  * <ol>
  *   <li>Replication is repaired, starting with the shards that are closest to losing their quorum. Replicas are
- *       replaced if their nodes have been down for longer than the grace period. The replication factor is enforced,
- *       and the leftovers of failed operations are removed. A replica is always added before another is removed, and
- *       only while the shard has a quorum. Replicas are then spread over the zones.
+ *       replaced if their nodes have been down for longer than the configured grace period. The replication factor is
+ *       enforced, and the leftovers of failed operations are removed. A replica is always added before another is
+ *       removed, and only while the shard has a quorum. Replicas are then spread over the zones.
  *   <li>Draining nodes transfer their leaderships, then move their replicas, and are then removed from the cluster.
  *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief, which spreads the key's reads over
  *       the replicas and limits its writes.
  *   <li>Adjacent shards that have been cold (almost idle) for a long time are merged.
  *   <li>Leaderships move off overloaded nodes, return to their preferred nodes, and are balanced.
  *   <li>If a node is still overloaded and moving a whole shard cannot help, one of the node's shards is split. The same
- *       operation transfers the leadership of the new shard. A split is also used when each node leads so few shards
- *       that whole shards cannot be balanced to within 10 % of the mean. In that case, a part of one shard is split off
- *       and transferred once there is no other work.
+ *       operation transfers the leadership of the new shard. If each node leads so few shards that moving whole shards
+ *       cannot bring the nodes to within 10 % of the mean load, a part of one shard is also split off and transferred,
+ *       but only when there is no other work.
  *   <li>Replicas are moved to balance the load. The number of replicas per node is then balanced, as far as that is
  *       possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
@@ -36,32 +36,34 @@
  *
  * <h2>Load</h2>
  *
- * Load is expressed as a single cost in CPU nanoseconds per second. Every replica pays for applying log entries, and
- * the leader also pays for each operation and byte. Leadership transfers and splits react to an average over a few
- * seconds. Replicas are moved, and small imbalances between leaders are corrected, only if the 30-second average shows
- * the imbalance too. Without that condition, data would keep following a hot spot that moves every minute.
+ * Load is expressed as a single cost in CPU nanoseconds per second. Every replica spends CPU time on applying log
+ * entries, and the leader spends additional time on each operation and byte.
  *
- * <p>Load is spread only if one node is short of capacity and another node has spare capacity, because spreading makes
- * batches smaller and every operation more expensive (see
+ * <p>Leadership transfers and splits are based on the average load over a few seconds. Before the planner moves a
+ * replica or corrects a small imbalance between leaders, the 30-second average must show the imbalance too. Otherwise,
+ * data would keep following a hot spot that moves every minute.
+ *
+ * <p>Spreading load over more nodes makes batches smaller and every operation more expensive. The planner therefore
+ * normally spreads load only if one node is short of CPU capacity and another node has spare capacity (see
  * {@link io.elastickv.embedded.internal.placement.plan.Shortage}). If no shard is unusually hot, or if the nodes do not
- * report their utilization, only the nodes' shares of the load matter.
+ * report their CPU utilization, the planner ignores capacity and compares only the nodes' shares of the load.
  *
  * <h2>Why the planner converges</h2>
  *
  * <ul>
- *   <li>Balancing starts only when a node exceeds {@code start} times the mean, and then continues until the node
- *       reaches {@code stop} times the mean.
- *   <li>A leadership transfer or a replica move must lower the higher load of its two nodes by at least the configured
- *       {@code gain}. The operation thus lowers the sum of the nodes' squared loads by at least twice the moved load
- *       times that gain. The sum cannot fall forever, so under a constant load there can be neither a cycle nor an
- *       endless sequence of operations.
- *   <li>An operation that balances a secondary measure, such as leaders or replica counts, must not raise a node's
- *       total load above the level at which load balancing stops ({@code stop} times the mean).
+ *   <li>Balancing starts only when a node's load exceeds the mean by the configured factor {@code start}. It continues
+ *       until the load has fallen to the mean times the lower factor {@code stop}.
+ *   <li>A leadership transfer or a replica move involves two nodes, and must lower the maximum of their loads by at
+ *       least the configured amount {@code gain}. Each operation thus lowers the sum of the squares of all nodes' loads
+ *       by at least {@code 2 * movedLoad * gain}. The sum cannot fall forever, so under a constant load there can be
+ *       neither a cycle nor an endless sequence of operations.
+ *   <li>An operation that balances a secondary measure, such as the number of leaders or replicas per node, must not
+ *       raise a node's total load above the level at which load balancing stops ({@code stop} times the mean).
  *   <li>Shards that cost much less than the average on their node are not moved.
  *   <li>A shard that was moved is left alone for a cooldown period.
  *   <li>Transfers have a budget per minute, which bounds the churn when the load changes faster than the planner can
  *       follow.
- *   <li>No replica moves for balancing while more than one node per 50 active nodes is temporarily unreachable.
+ *   <li>While more than one node per 50 active nodes is temporarily unreachable, no replica is moved for balancing.
  * </ul>
  *
  * <h2>Sources</h2>
@@ -70,8 +72,8 @@
  *   <li>TiKV's placement driver accounts for running operations in the next decision, limits the operations per store,
  *       and balances leaders before regions.
  *   <li>CockroachDB's allocator and store rebalancer split ranges at the middle of their load, and move replicas and
- *       leases by load. They are also the source of the minimum gain, the threshold relative to the mean, and the
- *       five-minute grace period.
+ *       leases by load. This planner also adopts their minimum improvement per move, their overload threshold relative
+ *       to the mean load, and their five-minute wait before the replicas of an unreachable node are replaced.
  *   <li>DynamoDB isolates a hot item and refuses splits that cannot help (Elhemali et al., USENIX ATC 2022).
  *   <li>The sum of squares is the usual potential function for diffusive load balancing (Cybenko, 1989).
  *   <li>Hot keys are detected with the Space-Saving algorithm (Metwally et al., 2005).

@@ -11,10 +11,10 @@ package io.elastickv.embedded.internal.raft.core;
  * arrived. The leader measures from the send time, so its lease cannot outlast the promise. The leader uses only 90 %
  * of the duration, because clock rates differ.
  *
- * <p>A leader releases its lease before it transfers the leadership, because the voters may then elect the successor
- * immediately. The leader does not acquire another lease in the same term, even if the transfer seems to have failed.
- * The {@code TimeoutNow} message, which makes the successor start an election, may still be delivered at any later
- * time.
+ * <p>A leader releases its lease before it transfers the leadership, because a transfer lets the voters elect the
+ * successor despite their promises. The leader does not acquire another lease in the same term, even if the transfer
+ * seems to have failed. The reason is that a delayed {@code TimeoutNow} message can still make the successor start an
+ * election at any time.
  */
 final class LeaderLease {
 
@@ -56,7 +56,10 @@ final class LeaderLease {
         return released ? 0 : times.askedNanos() / 1_000;
     }
 
-    /** Returns the timestamp of the oldest lease request whose promises are still valid at {@code nowNanos}. */
+    /**
+     * Returns the earliest send time that a lease request can have if the followers' promises in reply to it are still
+     * to count at {@code nowNanos}. The result is a timestamp as defined by {@link #requestMicros}.
+     */
     long firstGoodMicros(long nowNanos) {
         long over = nowNanos - beganNanos - rules.usableLease(askedMicros() * 1_000);
         return Math.max(1, Math.floorDiv(over, 1_000L) + 2);

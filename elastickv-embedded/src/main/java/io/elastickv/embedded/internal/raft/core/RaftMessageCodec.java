@@ -25,9 +25,10 @@ import java.util.List;
  * Encodes and decodes Raft messages.
  *
  * <p>A message has the layout {@code version (1 byte) | type (1 byte) | fields}. Numbers are unsigned LEB128 varints,
- * contexts are 8 bytes in big-endian order, and booleans are 0 or 1. A list of entries is encoded as a count, followed
- * by {@code term, kind (1 byte), length, payload} for each entry. An entry's index is implied by its position. The
- * decoder checks every length against the remaining bytes before it allocates memory.
+ * the {@code context} field that matches a response to its request is 8 bytes in big-endian order, and booleans are 0
+ * or 1. A list of entries is encoded as a count, followed by {@code term, kind (1 byte), length, payload} for each
+ * entry. An entry's index is implied by its position. The decoder checks every length against the remaining bytes
+ * before it allocates memory.
  *
  * <p>Messages are self-delimiting, so one buffer may contain several consecutive messages.
  */
@@ -51,9 +52,10 @@ public final class RaftMessageCodec {
     private static final byte QUIESCE = 13;
 
     /**
-     * The marker byte that follows a message's original fields if optional fields come next. The first release does not
-     * know the optional fields and stops reading before the marker. The marker is written only if an optional value is
-     * not zero. No message starts with this byte, so a decoder cannot mistake the next message for optional fields.
+     * The marker byte between a message's mandatory fields and its optional fields. The marker and the optional fields
+     * are written only if an optional value is not zero. A node of the first release does not know the optional fields
+     * and stops reading before the marker. No message starts with this byte, so a decoder cannot mistake the next
+     * message for optional fields.
      *
      * <p>In a vote response, the optional field is the highest term whose entries the voter may have lost. In append
      * requests and responses, the optional fields describe the leader lease.

@@ -10,9 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Raft group's part of the node's log. The accessors reflect only durable records. The records of a batch become
- * visible just before the batch's completion callback is called. The <em>base</em> is the index up to which the group's
- * entries have been compacted. This class is thread-safe.
+ * One Raft group's part of the node's log. The accessors reflect only records that are already durable. Records are
+ * written in batches, and become visible just before their batch's completion callback is called.
+ *
+ * <p>In this class, <em>base</em> means the index of the last compacted entry. This class is thread-safe.
  */
 public final class GroupLog {
 
@@ -20,7 +21,8 @@ public final class GroupLog {
     private final NodeLog log;
 
     /**
-     * The state including the records that are being written. Only the holder of the {@link WriterRole} accesses it.
+     * The state of the group's log, including the records that are not durable yet. Only the thread that holds the
+     * {@link WriterRole} accesses this field.
      */
     private GroupState pending = new GroupState();
 
@@ -33,7 +35,10 @@ public final class GroupLog {
     private final List<LogEntry> configurations = new ArrayList<>();
     private long forgottenUpToTerm;
 
-    /** The segment that contains the newest record of each kind, or 0 if there is no such record. */
+    /**
+     * Each of these four fields identifies the segment that contains the group's newest record of one kind: term and
+     * vote, commit index, compaction, and loss or recovery of entries. A field is 0 if there is no record of its kind.
+     */
     private long hardStateSegment;
 
     private long commitSegment;
@@ -113,8 +118,9 @@ public final class GroupLog {
     }
 
     /**
-     * Returns the terms of the entries, including the last compacted entry, as runs of equal terms in ascending order
-     * of index. Each run ends where the next run begins, and the last run ends at {@link #lastIndex}.
+     * Returns the term of every entry, from the last compacted entry onward. Consecutive entries with the same term
+     * form one run, and the runs are in ascending order of index. Each run ends where the next run begins, and the last
+     * run ends at {@link #lastIndex}.
      */
     public synchronized List<TermRun> termRuns() {
         return durable.terms.toList();
@@ -151,8 +157,8 @@ public final class GroupLog {
     }
 
     /**
-     * Validates record {@code i} of {@code batch} and applies it to the pending state. The caller must hold the
-     * {@link WriterRole}.
+     * Validates record {@code i} of {@code batch} and applies it to {@link #pending}, the state that includes records
+     * that are not durable yet. The caller must hold the {@link WriterRole}.
      *
      * @return null if the record may be written, or otherwise the reason why it is invalid
      */
@@ -174,8 +180,8 @@ public final class GroupLog {
         } else if (item == null) {
             long index = batch.commitIndex(i);
             if (index > pending.lastIndex) {
-                // The commit index was added before some of the entries that it covers. Those entries may replace
-                // existing entries, so the index could mark the wrong entries as committed.
+                // A commit index must not be written before the entries that it covers. Those entries may replace
+                // existing entries, and until they do, the commit index would mark the old entries as committed.
                 return "commit index " + index + " is beyond the last entry, " + pending.lastIndex;
             }
             pending.commit(index);
@@ -184,10 +190,11 @@ public final class GroupLog {
     }
 
     /**
-     * Makes the batch's durable records visible in this group, from the first record that is not visible yet
-     * ({@link LogBatch#published}) to record {@code to - 1}. The batch tracks the number and the log position
-     * ({@link LogBatch#position}) of the next record, so the call can be repeated after an {@link OutOfMemoryError}.
-     * The caller must hold the {@link WriterRole}.
+     * Makes durable records of the batch visible through this group's accessors, starting with record
+     * {@link LogBatch#published} and ending with record {@code to - 1}. The caller must hold the {@link WriterRole}.
+     *
+     * <p>The call can be repeated after an {@link OutOfMemoryError}, because the batch remembers which record is next
+     * and where that record is in the log ({@link LogBatch#position}).
      */
     synchronized void publish(LogBatch batch, int to) {
         while (batch.published < to) {
@@ -310,13 +317,17 @@ public final class GroupLog {
         memorySegment = SparseIndex.sequence(position);
     }
 
-    /** Records that the log's oldest segments have been freed. Must be called before the first record is replayed. */
+    /**
+     * Notes that the log's oldest segments have been freed, so the replay at startup may not see the group's earliest
+     * entries. Must be called before the first record is replayed.
+     */
     synchronized void setUnanchored() {
         durable.setUnanchored();
     }
 
     /**
-     * Finishes the recovery, before the writer thread starts. Returns null, or a description of the missing entries.
+     * Finishes the replay at startup. Must be called before the writer thread starts. Returns null if the entries
+     * continue directly after the last compacted entry, and otherwise a description of the missing entries.
      */
     synchronized @Nullable String recovered() {
         String problem = durable.settle();
@@ -335,9 +346,9 @@ public final class GroupLog {
     }
 
     /**
-     * Prepares for the freeing of the segments before {@code start}. If the group's newest record of its term and vote,
-     * its compacted index, its commit index or a loss of entries is in those segments, a copy of the record is added to
-     * {@code batch}. No write may be in progress.
+     * Copies to {@code batch} the records that the group would otherwise lose when the segments before {@code start}
+     * are freed. The group needs its newest record of each of these kinds: term and vote, compaction, commit index, and
+     * loss of entries. No write may be in progress.
      */
     synchronized void carryOver(LogBatch batch, long start) {
         if (hardStateSegment != 0 && hardStateSegment < start) {
@@ -355,8 +366,8 @@ public final class GroupLog {
     }
 
     /**
-     * Returns the information that the reader needs to read the given entries without a lock, or null if the range
-     * contains no entries.
+     * Returns the file positions and terms of the requested entries, so that the entries can be read without holding
+     * this object's lock. Returns null if the range contains no entries.
      */
     synchronized @Nullable ReadPlan plan(long from, long to, int maxEntries) {
         if (from < durable.firstIndex) {
@@ -378,8 +389,9 @@ public final class GroupLog {
     }
 
     /**
-     * The locations of the entries {@code from} to {@code to} at the time when the plan was created. Records never
-     * change in place, but a segment's file may be reused once the segment has been freed.
+     * The locations of the entries {@code from} to {@code to} at the time when this object was created. A location
+     * stays valid until its segment is freed, because records never change in place. After that, the segment's file may
+     * be reused for other data.
      */
     record ReadPlan(int groupId, long from, long to, SparseIndex.Points points, TermRuns terms) {
 

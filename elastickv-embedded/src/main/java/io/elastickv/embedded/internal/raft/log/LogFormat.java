@@ -6,9 +6,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines version 2 of the log's on-disk format, which {@code docs/formats.md} describes and golden-byte tests pin. All
- * numbers are big-endian. The checksum is CRC-32C (Castagnoli, RFC 3720), which the JVM computes with a hardware
- * instruction.
+ * Defines version 2 of the log's on-disk format, which {@code docs/formats.md} describes. Tests compare the format with
+ * fixed, expected bytes. All numbers are big-endian. The checksum is CRC-32C (Castagnoli, RFC 3720), which the JVM
+ * computes with a hardware instruction.
  */
 final class LogFormat {
 
@@ -18,8 +18,9 @@ final class LogFormat {
     static final long SEGMENT_MAGIC = 0x454b5657414c0d0aL;
 
     /**
-     * The number of bytes that are reserved for a segment's header, which is the largest disk sector size in common
-     * use. The header's sector therefore holds no other data, and appending to the segment never rewrites that sector.
+     * The number of bytes that are reserved for a segment's header. The value equals the largest disk sector size in
+     * common use, so the header shares no sector with other data, and appending to the segment never rewrites the
+     * header's sector.
      */
     static final int SEGMENT_HEADER_BYTES = 4096;
 
@@ -50,14 +51,17 @@ final class LogFormat {
     static final byte RECORD_REMOVED = 5;
     static final byte RECORD_MEMORY = 6;
 
-    /** This record kind and the next one belong to the node, not to a group. */
+    /**
+     * Records of the kinds {@code RECORD_START} and {@code RECORD_MARK} describe the whole node, not one Raft group.
+     */
     static final byte RECORD_START = 7;
 
     static final byte RECORD_MARK = 8;
 
     /**
-     * This code and the next one specify whether a compaction record keeps the entries after its index. The code is
-     * stored in the byte of the record header that holds the entry kind in an entry record.
+     * {@code BASE_KEEPS_SUFFIX} and {@code BASE_REPLACES_ALL} specify whether a compaction keeps or discards the
+     * entries after the compacted index. A compaction record stores the value in the header byte that an entry record
+     * uses for the entry's kind.
      */
     static final byte BASE_KEEPS_SUFFIX = 0;
 
@@ -76,8 +80,8 @@ final class LogFormat {
     static final int FRAME_BARRIER = 1 << 31;
 
     /**
-     * This code and the next one specify whether a record of the term and vote contains a vote. The code is stored in
-     * the byte of the record header that holds the entry kind in an entry record.
+     * {@code VOTE_NONE} and {@code VOTE_PRESENT} specify whether a term-and-vote record contains a vote. The record
+     * stores the value in the header byte that an entry record uses for the entry's kind.
      */
     static final byte VOTE_NONE = 0;
 

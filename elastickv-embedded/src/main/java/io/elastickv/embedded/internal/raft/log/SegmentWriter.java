@@ -8,10 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends frames to the last segment and starts new segments. A frame holds the records of one group commit. Recovery
- * relies on the following order of writes. With {@link Durability#FSYNC}, each frame is synced before the next frame is
- * written. With {@link Durability#MEMORY}, only some frames are synced, but each frame records whether all earlier
- * frames were durable. In both modes, a segment is synced before the next segment is started.
+ * Appends frames to the last segment and starts new segments. A frame holds the records that are written to disk
+ * together.
+ *
+ * <p>Recovery relies on the order of writes and syncs. With {@link Durability#FSYNC}, each frame is synced before the
+ * next frame is written. With {@link Durability#MEMORY}, only some frames are synced, but each frame records whether
+ * all earlier frames were durable. In both modes, a segment is synced before the next segment is started.
  *
  * <p>This class is not thread-safe. An instance must not be used after it has thrown an exception, unless
  * {@link #canRepeat} allows a retry.
@@ -107,8 +109,8 @@ final class SegmentWriter {
             roll(true);
         }
         if (sync && unsynced) {
-            // Syncing the earlier frames first allows this frame to be marked as a barrier, which proves to recovery
-            // that they were durable.
+            // Sync the earlier frames first, so that this frame can carry the flag FRAME_BARRIER. The flag tells
+            // recovery that all earlier frames were durable.
             force();
         }
         long start = position;
@@ -185,9 +187,9 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // This record states that another segment follows, so that recovery can detect a missing next segment.
-                // If the next segment exists, recovery does not read this record, because the next segment's header
-                // states that this segment ends just before the record.
+                // Append a record which states that another segment follows, so that recovery can detect the loss of
+                // the next segment. Recovery reads this record only in that case. Otherwise, it stops at the end offset
+                // stored in the next segment's header, which is just before this record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * atomic reference when it releases the role, and the next holder reads that reference, which establishes a
  * happens-before relationship.
  *
- * <p>Queued work is never overlooked when the role is released at the same time. A thread that queues work calls
- * {@link #wake} afterwards, and a thread that calls {@link #release} checks the queue afterwards. Each of the two
- * threads performs its volatile write before its volatile read. Either the first thread sees that the role is free and
- * wakes the writer thread, or the second thread sees the queued work.
+ * <p>Work is never overlooked, even if thread A queues it just as thread B releases the role. A queues the work and
+ * then calls {@link #wake}. B calls {@link #release} and then checks the queue. Each thread thus performs a volatile
+ * write before a volatile read, so at least one sees the other's write. Either A sees that the role is free and wakes
+ * the writer thread, or B sees the queued work.
  */
 final class WriterRole {
 
