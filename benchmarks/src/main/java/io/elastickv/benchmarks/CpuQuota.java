@@ -21,7 +21,10 @@ final class CpuQuota implements AutoCloseable {
     private final boolean unified = Files.exists(ROOT.resolve("cgroup.controllers"));
     private final List<Path> groups = new ArrayList<>();
 
-    /** Creates a quota of {@code percent} of each period. A value of 0 means no limit. */
+    /**
+     * Creates a quota that lets each process use a processor for {@code percent} percent of every {@code periodMillis}
+     * milliseconds. If {@code percent} is 0, there is no limit.
+     */
     CpuQuota(int percent, int periodMillis) {
         this.percent = percent;
         this.periodMillis = periodMillis;

@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class Pauses {
 
-    /** The minimum observation time, so that effects shortly after the action are included. */
+    /**
+     * The minimum time for which latencies are observed from the start of an action, so that effects shortly after a
+     * brief action are included.
+     */
     private static final long LEAST_MILLIS = 500;
     /** The time allowed for the cluster to clean up after an action, before the quiet period starts. */
     private static final long REST_MILLIS = 1_000;
@@ -27,7 +30,10 @@ final class Pauses {
     private final List<Double> meanwhile = new ArrayList<>();
     private final List<Double> otherwise = new ArrayList<>();
 
-    /** Measures the operations of {@code loop}. No other code may take the loop's latencies in the meantime. */
+    /**
+     * Measures the operations of {@code loop}. While this object is in use, no other code may call
+     * {@code loop.takeLatencyMicros()}.
+     */
     Pauses(ClosedLoop loop) {
         this.loop = loop;
     }

@@ -45,7 +45,8 @@ final class SplitRun {
             for (int round = 0; round < rounds; round++) {
                 ShardInfo largest = view.shards().get(0);
                 int slots = largest.slots().get(0).size();
-                // Split off only a small part, so that the shard has about the same number of entries at each split.
+                // Split off only a small part, so that the same shard can be split again in the next round with nearly
+                // as many entries.
                 int first = largest.slots().get(0).first() + slots - slots / PART;
                 String seen = pauses.during(() -> admin.splitShard(largest.id(), first, TIMEOUT));
                 System.out.printf("split %d: %s%n", round + 1, seen);

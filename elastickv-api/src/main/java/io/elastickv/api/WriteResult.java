@@ -3,7 +3,8 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * The result of a conditional write or delete. For the meaning of the components in a batch, see {@link BatchResult}.
+ * The result of a conditional write or delete. If the operation was part of a batch, see {@link BatchResult} for the
+ * meaning of this record's components.
  *
  * @param applied whether the condition held and the operation took effect
  * @param version the version of the key after the operation, or 0 if the key does not exist

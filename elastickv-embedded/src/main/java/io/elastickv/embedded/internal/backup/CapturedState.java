@@ -17,7 +17,7 @@ public interface CapturedState extends AutoCloseable {
     /** Returns the slots that the shard owned when the state was captured. The state has no entries of other slots. */
     List<SlotRange> slots();
 
-    /** Returns the shard's log time when the state was captured, in milliseconds since 1970. */
+    /** Returns the largest timestamp in the shard's log when the state was captured, in milliseconds since 1970. */
     long logTimeMillis();
 
     /**

@@ -156,7 +156,8 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
 
     @Override
     public Collection<V> values() {
-        // View extends AbstractSet, but values may repeat. The wrapper only keeps the result from being a Set.
+        // Values may repeat, so the result must not be a Set, but the View class extends AbstractSet. The
+        // checkedCollection wrapper serves only to hide the Set type.
         return Collections.checkedCollection(new View<>(Entry::getValue), (Class<V>) Object.class);
     }
 

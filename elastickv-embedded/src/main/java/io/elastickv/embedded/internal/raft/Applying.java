@@ -16,8 +16,8 @@ final class Applying {
     private static final int MAX_ENTRIES_PER_ITERATION = 1024;
     /**
      * The maximum number of entries that a lagging replica reads from the log on disk at once. This limit is lower than
-     * the limit for cached entries, so that catching up does not delay the other groups on the same event loop. No
-     * request is waiting for the lagging replica.
+     * the limit for entries in memory, so that catching up does not delay the other groups on the same event loop.
+     * Catching up more slowly is acceptable, because no request is waiting for the lagging replica.
      */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 

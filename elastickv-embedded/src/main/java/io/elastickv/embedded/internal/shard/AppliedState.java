@@ -17,8 +17,9 @@ final class AppliedState {
     final ShardStore store;
     final SessionTable sessions;
     /**
-     * The amount that is added to a log index to get the version of a write. Slots that came from another shard may
-     * contain versions that are higher than this shard's log index, and the offset keeps their versions increasing.
+     * The amount that is added to a write's log index to get the write's version. Keys that came from another shard may
+     * have versions above this shard's log index. The offset ensures that new writes to those keys still get higher
+     * versions.
      */
     final long versionOffset;
 
@@ -28,8 +29,8 @@ final class AppliedState {
     final QueryExecutor queries;
 
     /**
-     * The parts received so far of the data that another shard is transferring to this shard in a merge. A change of
-     * slot ownership discards the parts. Used on the apply thread only.
+     * The data that has arrived so far from another shard during a merge. The data is discarded when this shard's slot
+     * ownership changes. Used only on the thread that applies log entries.
      */
     ArrivingChunk arriving = ArrivingChunk.NOTHING;
 
@@ -81,7 +82,9 @@ final class AppliedState {
         return store.isCapturing() || (given != null && given.store().isCapturing());
     }
 
-    /** Makes the open copy-on-write view of the state fail, if there is one. */
+    /**
+     * Aborts the capture that {@link #beginCapture} started, if it is still open. Reading from that capture then fails.
+     */
     void endCapture(String why) {
         store.endCapture(why);
         if (given != null) {

@@ -49,8 +49,8 @@ final class NodeTcp extends TCP {
     private final Handshakes handshakes;
 
     /**
-     * One lock per peer. It is held while deciding which of two connections to keep, but not while a connection is
-     * opened.
+     * One lock per peer. If this node and a peer connect to each other at the same time, the lock is held while
+     * deciding which connection to keep. The lock is not held while a connection is being opened.
      */
     private final Map<Address, Object> locks = new ConcurrentHashMap<>();
 
@@ -94,7 +94,10 @@ final class NodeTcp extends TCP {
         return "TCP";
     }
 
-    /** Makes each incoming connection run its handshake on a separate thread. Must be called before the start. */
+    /**
+     * Makes each incoming connection run its handshake on a separate thread. Must be called before this transport
+     * starts.
+     */
     void acceptWith(TransportThreads threads) {
         setSocketFactory(Acceptor.factory(this::acceptConnection, threads));
     }
@@ -131,7 +134,9 @@ final class NodeTcp extends TCP {
 
     // The following methods are called by the sender threads.
 
-    /** Returns the bulk connection to a peer, and blocks to establish one if necessary. */
+    /**
+     * Returns the connection that carries large messages to a peer. If there is none, blocks while establishing one.
+     */
     Connection connect(IpAddress to) throws Exception {
         if (srv == null || !srv.running()) {
             throw new IOException("the transport is not running");

@@ -21,7 +21,8 @@ final class KeyCommands {
     private static final int FAN_OUT = 64;
 
     /**
-     * The default number of databases in Redis. This number determines which error Redis returns for a database index.
+     * The default number of databases in Redis. As in Redis's cluster mode, only database 0 can be used. Another index
+     * below this number gets a different error than an index that is out of range.
      */
     private static final int DATABASES = 16;
 
@@ -184,8 +185,8 @@ final class KeyCommands {
     }
 
     /**
-     * Writes the value {@code source} to the key {@code to}, provided that {@code from} has not changed since the value
-     * was read.
+     * Writes {@code source}, a value that was read from the key {@code from}, to the key {@code to}. Nothing is written
+     * if the key {@code from} has changed since that read.
      */
     private static CompletableFuture<Boolean> transfer(
             AsyncKeyValueStore store, Bytes from, VersionedValue source, Bytes to, boolean overwrite, boolean delete) {

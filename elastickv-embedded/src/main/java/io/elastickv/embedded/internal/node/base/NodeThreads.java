@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread pools of a node. The event loops, the log and the network have their own threads. */
+/** The thread pools of a node. They do not include the threads of the event loops, the log and the network. */
 public final class NodeThreads implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
@@ -51,8 +51,9 @@ public final class NodeThreads implements AutoCloseable {
         this.placement = driving;
         this.driverRequests = pool(node, "driver", 8);
         this.splits = pool(node, "split", 1);
-        // A callback may block for a long time, so each batch gets its own thread. Normally one or two are in use. A
-        // task submitted after shutdown also gets a thread, because a caller may be waiting for the task.
+        // An application's callback may block for a long time, so each task, which runs a batch of callbacks, gets its
+        // own thread. Normally one or two threads are in use. A task submitted after shutdown also gets a thread,
+        // because a caller may be waiting for the task.
         ThreadFactory calling = named(node, "callback");
         this.callbacks = new ThreadPoolExecutor(
                 0,
@@ -149,7 +150,8 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /**
-     * Like {@link #every}, but the task also runs during {@link #runEssentialTasksWhile}, on another thread. The task
+     * Like {@link #every}, but the task keeps running while the thread for periodic tasks may be blocked by a file
+     * operation. During that time, {@link #runEssentialTasksWhile} runs the task on another thread. The task itself
      * must not wait for a file operation.
      *
      * @param slowerWhenIdle whether the task runs at most once a second while the node is idle

@@ -15,7 +15,10 @@ import java.util.stream.LongStream;
  */
 public final class Utilization implements DoubleSupplier {
 
-    /** The averaging period. It matches that of the shard loads which the placement driver compares with this value. */
+    /**
+     * The period over which the utilization is averaged. The loads of shards are averaged over the same period, because
+     * the placement driver compares those loads with the utilization.
+     */
     private static final double AVERAGED_NANOS = 3e9;
 
     private final Supplier<long[]> waitedNanos;

@@ -52,8 +52,8 @@ public final class SnapshotFetcher {
     }
 
     /**
-     * Starts a fetch, or queues it if too many fetches are running. {@code background} writes the files and loads the
-     * checkpoint.
+     * Starts fetching a snapshot, or queues the fetch if too many are running. The executor {@code background} writes
+     * the received files and then loads the snapshot from them.
      */
     SnapshotFetch fetch(
             String node,

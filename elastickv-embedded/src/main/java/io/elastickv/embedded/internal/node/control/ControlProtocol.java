@@ -199,9 +199,9 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader} how many slots, counted from the shard's first slot, can be moved in one step of a merge. The
-     * text of a successful response is the last slot that fits into the step. Returns null if the leader does not
-     * respond.
+     * Asks {@code leader} how many of the shard's slots, starting at slot {@code first}, can be moved in one step of a
+     * merge. On success, the text of the answer is the number of the last slot that fits into the step. Returns null if
+     * the leader does not respond.
      */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
@@ -217,9 +217,9 @@ public final class ControlProtocol {
     }
 
     /**
-     * Requests that {@code leader}, which leads the source shard of a merge, send the data of the slots that the source
-     * has stopped owning to the target shard. The request is idempotent. Returns null if the transfer does not finish
-     * in time.
+     * Asks {@code leader}, which leads the source shard of a merge, to send data to the target shard. The data is that
+     * of the slots which the source shard has stopped owning. The request is idempotent. Returns null if the transfer
+     * does not finish in time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, RpcMethods.MERGE_ABSORB, request.encode(), deadlineNanos));
@@ -227,8 +227,8 @@ public final class ControlProtocol {
 
     /**
      * Requests that {@code leader} delete its shard's copy of the slots that a merge has moved to another shard.
-     * {@code epoch} is the version of the shard's slot ownership in which the shard stopped owning those slots. Returns
-     * null if the leader does not respond.
+     * {@code epoch} identifies those slots: it is the version number that the shard's slot ownership received when the
+     * shard gave them up. Returns null if the leader does not respond.
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
@@ -266,8 +266,8 @@ public final class ControlProtocol {
     }
 
     /**
-     * Sends a request and waits for the response. Returns null if the node does not respond within one second or by the
-     * deadline.
+     * Sends a request and waits for the response for one second or until the deadline, whichever comes first. Returns
+     * null if the node does not respond in that time.
      */
     public byte @Nullable [] ask(String node, int method, byte[] request, long deadlineNanos) {
         CompletableFuture<byte[]> future = new CompletableFuture<>();
@@ -377,8 +377,9 @@ public final class ControlProtocol {
             responder.reply(NO);
             return;
         }
-        // The target cannot serve requests until it has applied its log. The leader knows which entries the target has
-        // stored but not which it has applied, so it asks the target before the transfer.
+        // A new leader cannot serve requests until it has applied its log. This leader knows which entries the intended
+        // successor has stored, but not which it has applied, so it asks the successor before transferring the
+        // leadership.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
         calls.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override

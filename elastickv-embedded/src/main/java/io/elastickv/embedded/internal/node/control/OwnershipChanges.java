@@ -120,7 +120,7 @@ final class OwnershipChanges {
 
     /**
      * Returns the response to a split request that expects an outdated version (epoch) of the shard's slot ownership.
-     * The reason may be that the split has already happened.
+     * The response is a success if the requested split has already happened, and a refusal otherwise.
      */
     private static Answer otherEpoch(OwnershipProtocol.Split request, Ownership now) {
         boolean done = now.epoch() >= request.epoch()
@@ -133,8 +133,8 @@ final class OwnershipChanges {
     }
 
     /**
-     * Returns the child's first configuration: the parent's voters, with the parent's leader first so that the same
-     * node leads the child.
+     * Returns the first Raft configuration of the shard that a split creates. It consists of the parent shard's voters.
+     * The first voter in the list becomes the new shard's leader, so the parent's leader is listed first.
      */
     private static Configuration firstMembers(String leader, Configuration present) {
         List<String> voters = new ArrayList<>(present.voters());
@@ -148,14 +148,17 @@ final class OwnershipChanges {
         propose(host, CommandCodec.encode(Envelope.of(command)), answer, done);
     }
 
-    /** Proposes a command from within a step of {@link #onLeader}. The log takes ownership of {@code envelope}. */
+    /**
+     * Proposes the encoded command {@code envelope} to the shard. Call this method only from a callback that
+     * {@link #onLeader} runs. The log takes ownership of the array.
+     */
     void propose(ShardHost host, byte[] envelope, Consumer<Answer> answer, String done) {
         host.endpoint().write(envelope, new ProposalCallback() {
             @Override
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
-                    // The shard's slot ownership has changed, so the command had no effect. If the cause is an earlier
-                    // attempt of the same step, the caller's retry reports the step as done.
+                    // The command had no effect, because the shard's slot ownership has changed. Tell the caller to
+                    // retry. If an earlier attempt of the same request made that change, the retry reports success.
                     answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {
                     LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);

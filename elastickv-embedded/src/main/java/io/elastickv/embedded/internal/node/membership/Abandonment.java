@@ -21,15 +21,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all nodes out of a cluster that was founded by mistake. The founding node abandons such a cluster when it finds
- * that it already belongs to an older one (see {@link OtherClusters}).
+ * Takes all nodes out of a cluster that was founded by mistake. The node that founded the new cluster abandons it on
+ * discovering that an older cluster already lists this node as a member (see {@link OtherClusters}).
  *
  * <p>A node that leaves the abandoned cluster notifies the nodes that it is connected to, and those nodes leave in the
  * same way. Each node stops serving when it leaves, and enters the older cluster at its next start.
  *
- * <p>Nodes that were down or cut off are notified later. For this purpose, each node records in its data directory
- * which clusters it has left. When a member of such a cluster contacts the node, the node tells that member to leave
- * too. Thread-safe.
+ * <p>Members of an abandoned cluster that were down or cut off are notified later. Each node records in its data
+ * directory which clusters it has left. When a member of one of those clusters contacts the node, the node tells that
+ * member to leave too. Thread-safe.
  *
  * <pre>
  * notice: sender's name | count u16, each: cluster id         (texts: u16 length, modified UTF-8; the answer is empty)
@@ -87,9 +87,12 @@ public final class Abandonment {
     }
 
     /**
-     * Starts telling the connected nodes periodically which clusters this node has left, so that their remaining
-     * members leave too. The notices stop when this node enters a cluster, because nodes of other clusters can then no
-     * longer connect. From that point on, {@link OtherClusters} notifies those nodes.
+     * Starts periodically sending the list of clusters that this node has left to the connected nodes. A recipient that
+     * is still in one of those clusters leaves it too.
+     *
+     * <p>The periodic notices stop when this node enters a cluster, because nodes of other clusters can then no longer
+     * connect to it. From that point on, {@link OtherClusters} notifies the remaining members of the abandoned
+     * clusters.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

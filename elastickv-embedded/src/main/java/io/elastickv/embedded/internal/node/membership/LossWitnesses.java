@@ -15,12 +15,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks an operator's claim that nodes are lost against what the surviving members see. The caller's own view is not
- * enough, because the caller may be the node that is cut off.
+ * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The view of the node
+ * that asks is not enough, because that node may itself be cut off.
  *
- * <p>A surviving node of cluster version 2 does not report which members it is connected to. For such a node, the check
- * uses the node's status message instead. If the status shows that the node knows a leader of a group, that contradicts
- * the operator's claim that the group has no majority.
+ * <p>A surviving node that supports only cluster version 2 does not report which members it is connected to, so the
+ * check uses that node's status message instead. The operator's claim is refuted if the node knows a leader of a Raft
+ * group that would have no majority without the supposedly lost nodes.
  */
 final class LossWitnesses {
 
@@ -87,8 +87,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // A status lists only the groups that the node leads and the groups for which it knows no leader. If a
-                // group is not listed, the node therefore follows a leader of that group.
+                // A node's status message lists only the groups that the node leads and the groups for which it knows
+                // no leader. If the node has a replica of a group that is not listed, that replica therefore follows a
+                // leader.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

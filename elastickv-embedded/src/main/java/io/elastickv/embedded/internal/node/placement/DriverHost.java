@@ -262,8 +262,9 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // Of the steps that were skipped for the catalog's own group, report only the repairs. A skipped repair
-        // explains why that group lacks a replica, or why it keeps a node from leaving the cluster.
+        // The planner also skips actions for the Raft group that stores the catalog. Of those, report only the repairs
+        // of the group's set of replicas. A skipped repair explains why the group lacks a replica, or why it keeps a
+        // node from leaving the cluster.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(

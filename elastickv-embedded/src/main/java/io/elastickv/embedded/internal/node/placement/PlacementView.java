@@ -34,13 +34,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the placement part of the public API. Queries read this node's copy of the catalog. Changes, plans and
- * load reports are requested from the catalog's leader. Thread-safe; methods with a timeout block.
+ * load reports are requested from the catalog's leader. This class is thread-safe. Methods that take a timeout are
+ * blocking.
  */
 public final class PlacementView {
 
     private static final int MAX_REPLICAS = 7;
     private static final String NOT_RECEIVED = "the setting was changed, but the change has not reached this node yet";
-    /** The extra time that a request may spend after its timeout to find out why it did not finish. */
+    /**
+     * How long a call that has timed out may wait for the placement driver's plan, which is used to explain the delay
+     * in the error message.
+     */
     private static final Duration EXPLANATION = Duration.ofSeconds(1);
 
     private final AdminClient admin;
@@ -130,8 +134,9 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // A new member may be in the member list but not yet in the catalog state, because a node learns the member
-        // list slightly earlier than the rest of the same catalog revision.
+        // A node that has just joined may be marked as a member although this node's copy of the catalog has no record
+        // of it yet. When the catalog changes, this node learns the new member list slightly before the rest of the
+        // change.
         boolean isNewMember = known == null && node.member() && state.revision() > 0;
         if (known == null && !isNewMember) {
             return node;
@@ -167,7 +172,8 @@ public final class PlacementView {
     }
 
     public UpgradeStatus upgradeStatus(Peers peers, int ownVersion, Duration timeout) {
-        // Wait for the current catalog, because a node that has just started assumes cluster version 1.
+        // Wait until this node has received the current catalog. Until then, a node that has just started assumes
+        // cluster version 1, whichever version is really active.
         CatalogSettings settings = await(
                 deadline(timeout),
                 state -> state.revision() > 0
@@ -206,8 +212,9 @@ public final class PlacementView {
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // The drain is finished when the node is absent from the catalog. An outdated local copy from before the node
-        // joined also lacks the node, so wait for at least the revision that records the drain.
+        // The drain is finished when the drained node is absent from the catalog. The node is also absent from an
+        // outdated copy of the catalog from before it joined. Therefore, also wait until the local copy has reached the
+        // revision that started the drain.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();
@@ -235,7 +242,8 @@ public final class PlacementView {
     }
 
     /**
-     * Describes the steps that the driver is postponing. Returns an empty string if the driver does not respond soon.
+     * Describes the actions that the placement driver has considered but not taken, with the reasons. Returns an empty
+     * string if the driver does not respond within one second.
      */
     private String postponedSteps() {
         try {
@@ -261,7 +269,8 @@ public final class PlacementView {
         long deadlineNanos = deadline(timeout);
         CatalogState known = catalog.get();
         CatalogShard shard = known.shards().get(left);
-        // Name the right shard explicitly, so that a retry after a lost response refers to the same pair of shards.
+        // Look up the shard whose slots follow those of the given shard, and name both shards in the request. A retry
+        // after a lost response then refers to the same pair of shards.
         int right = shard == null
                 ? CatalogOperation.NO_SHARD
                 : known.shards().values().stream()

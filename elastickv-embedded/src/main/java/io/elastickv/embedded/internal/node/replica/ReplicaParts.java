@@ -18,7 +18,10 @@ public interface ReplicaParts {
     /** Returns the checkpoint directory of the replica of {@code group}. */
     Path checkpoints(int group);
 
-    /** Returns whether replicas continue even though writes may have been lost together with the machine's memory. */
+    /**
+     * Returns whether replicas may resume work even though writes that were not yet synced to disk may have been lost,
+     * for example in a power failure.
+     */
     boolean acceptMemoryLoss();
 
     /** Creates a state machine in the state at the beginning of the shard's log. */

@@ -28,7 +28,10 @@ public record CatalogSettings(
         }
     }
 
-    /** Creates settings with the first cluster version, for a cluster that may contain nodes of the first release. */
+    /**
+     * Creates settings with cluster version 1, for a cluster in which some nodes may still run the first release of
+     * Elastickv.
+     */
     public CatalogSettings(int replicationFactor, Automation automation, int minShards) {
         this(replicationFactor, automation, minShards, ClusterVersion.FIRST, false);
     }

@@ -12,18 +12,18 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
 
 /**
- * The steps of a merge, which moves all slots of a shard (the right shard) into the shard whose slots directly precede
- * them (the left shard).
+ * The steps of a merge of two shards with adjacent slot ranges. All slots move from the source shard, which has the
+ * higher slots and is called {@code right} in the code, to the target shard, which is called {@code left}.
  *
- * <p>The slots move one chunk at a time, starting at the boundary between the shards. For each chunk, the right shard
- * releases the slots, which means that it stops serving them. The left shard then absorbs the slots by taking over
- * their data and ownership, and the right shard deletes its copy.
+ * <p>The slots move one chunk at a time, starting at the boundary between the shards. For each chunk, the source shard
+ * first releases the slots, which means that it stops serving them. The target shard then takes over the slots and
+ * their data. Finally, the source shard deletes its copy of the data.
  *
- * <p>Between chunks, both shards are consistent and the merge can be aborted. Once the right shard may have released a
- * chunk, the move of that chunk must be completed, because no shard serves its slots until the left shard has taken
- * them over.
+ * <p>Between chunks, both shards are consistent and the merge can be aborted. A chunk that the source shard has
+ * released, or may have released, must finish moving, because no shard serves released slots until the target shard has
+ * taken them over.
  *
- * <p>When the right shard has no slots left, the shard is removed from the catalog and its replicas are then deleted.
+ * <p>When the source shard has no slots left, it is removed from the catalog, and its replicas are then deleted.
  */
 final class MergeSteps implements Steps {
 
@@ -60,8 +60,9 @@ final class MergeSteps implements Steps {
                         right == null ? null : Steps.fence(right, operation.at().epoch(), context);
                 yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
             }
-            // The merge cannot be aborted in these steps. The left shard must take over the slots that the right shard
-            // has released, and the right shard must then delete its copy. No other operation would finish this work.
+            // The merge cannot be aborted in these phases, because the source shard has already released some slots.
+            // The target shard must take over those slots, and the source shard must then delete its copy of their
+            // data. No other operation would finish this work.
             case ABSORB, DROP -> StepResult.STAY;
             default ->
                 StepResult.done(
@@ -114,14 +115,14 @@ final class MergeSteps implements Steps {
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
-            // The right shard still holds the data of slots that it released in an earlier, aborted merge. The catalog
-            // shows that another shard has taken over those slots, so the data can be deleted.
+            // The source shard of this merge still holds the data of slots that it released in an earlier, aborted
+            // merge. The catalog shows that another shard has taken over those slots, so the data can be deleted.
             attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
             return StepResult.STAY;
         }
         if (given != null) {
-            // In the meantime, another driver has made the right shard release a chunk of slots. No shard serves those
-            // slots, so the left shard must take them over next.
+            // Another placement driver has already made the source shard of the merge release some slots. No shard
+            // serves released slots, so the target shard must take them over next.
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
@@ -188,9 +189,10 @@ final class MergeSteps implements Steps {
             edit.put(taking);
             if (isLast) {
                 edit.removeShard(right.id());
-                // The tombstone records the nodes that must still delete a replica of the merged shard. It lists all
-                // nodes, because a node may have a replica that was removed from the group without being notified.
-                // After the shard is deleted, no leader is left to notify that replica.
+                // The tombstone is the catalog's list of the nodes that must still delete their replica of the emptied
+                // shard. It starts with all nodes, not only the shard's members, because a node may never have learned
+                // that its replica was removed from the Raft group. Once the shard is deleted, no leader is left to
+                // tell that node.
                 edit.put(new Tombstone(
                         right.id(), List.copyOf(context.catalog().nodes().keySet())));
             } else {
@@ -201,9 +203,10 @@ final class MergeSteps implements Steps {
     }
 
     /**
-     * Returns whether the left shard already owns the given chunk of slots, although no answer has confirmed the move.
-     * Repeating the request to move the chunk may never produce an answer. That request goes to the right shard, and no
-     * request is routed to the right shard after its last chunk has moved.
+     * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
+     *
+     * <p>This check detects a move that succeeded but whose response was lost. Retrying the move is not enough: the
+     * request goes to the source shard, and requests are no longer routed to that shard once its last slots have moved.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());
@@ -222,7 +225,8 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return StepResult.STAY;
         }
-        // The last chunk does not have to be deleted separately, because the whole shard is deleted next.
+        // If the source shard has no slots left, the whole shard is deleted next, so the data of the slots that moved
+        // last needs no deletion of its own.
         return StepResult.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, context.now()));
     }
 
@@ -235,8 +239,8 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return StepResult.STAY;
         }
-        // Nodes that are down stay listed in the catalog's record of the merged shard (the tombstone), so that their
-        // replicas are deleted when the nodes return.
+        // The tombstone is the catalog's list of the nodes that must still delete their replica of the emptied shard.
+        // Keep the nodes that are down in that list, so that their replicas are deleted when the nodes return.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return StepResult.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));

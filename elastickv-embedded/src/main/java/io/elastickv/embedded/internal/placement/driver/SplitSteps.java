@@ -15,13 +15,15 @@ import java.util.List;
 /**
  * The steps that move a contiguous range of slots into a shard of its own.
  *
- * <p>A split entry in a shard's log can only split off all slots from a given slot onwards. Isolating a range therefore
- * takes up to two splits, first after the end of the range and then at its start. The id and the epoch (the version of
- * the slot ownership) of each new shard are recorded in the catalog before the split. A driver that takes over later
- * thus creates the same shard or finds that the shard already exists.
+ * <p>One split moves all of a shard's slots from a given slot onwards to a new shard. Isolating a range therefore takes
+ * up to two splits: first after the end of the range, and then at its start.
  *
- * <p>Finally, the leadership of the shard that owns the range is transferred to the intended leader. If the range was
- * at the start of the original shard's slots, the original shard owns the range. Otherwise, a new shard does.
+ * <p>Before each split, the placement driver records in the catalog the new shard's id and epoch (the version of its
+ * slot ownership). If another driver takes over, it uses the recorded values, so it creates the same shard or finds
+ * that the shard already exists.
+ *
+ * <p>The last step makes the requested node the leader of the shard that now owns the isolated range. That shard is the
+ * original shard if the range began at the original shard's first slot, and a new shard otherwise.
  */
 final class SplitSteps implements Steps {
 
@@ -37,8 +39,8 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the slot range that the operation moves into a shard of its own. The driver starts a split only if it has
-     * exactly one range.
+     * Returns the slot range that the operation moves into a shard of its own. The placement driver starts only split
+     * operations that name exactly one range.
      */
     static SlotRange run(Operation.SplitShard split) {
         return split.childSlots().get(0);
@@ -125,7 +127,8 @@ final class SplitSteps implements Steps {
         if (answer.state() == Answer.State.LATER) {
             return StepResult.STAY;
         }
-        // Check the shard's actual ownership, because the answer may refer to an earlier attempt that was aborted.
+        // Ask the shard which slots it owns now, because the response to the split request may refer to an earlier
+        // attempt that was aborted.
         Ownership owned = context.actions().ownership(parent.id());
         if (owned == null) {
             return StepResult.STAY;
@@ -175,8 +178,9 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the catalog record of the new shard. The new shard inherits the parent's timestamps, the special handling
-     * of the hot keys in its slots and, initially, the parent's preferred leader.
+     * Returns the catalog record of the shard that a split creates. The new shard inherits from its parent the times of
+     * the latest placement operations, the preferred leader, and those keys with hot-key relief (spread reads and
+     * limited writes) that are in the new shard's slots.
      */
     private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
         SlotRange slots = piece(at);
@@ -208,8 +212,9 @@ final class SplitSteps implements Steps {
                     }
                 });
             case REFUSED -> {
-                // The target node may have refused only because it has not applied the split yet and so has no replica
-                // of the new shard. Retry for a limited time before finishing without the transfer.
+                // The intended leader may have refused the leadership only because its node has not applied the split
+                // yet, and so has no replica of the new shard. Retry for a limited time, and then finish without
+                // transferring the leadership.
                 yield attempt.hasStalled(context.settings().settleMillis(), context.now())
                         ? StepResult.done(
                                 "the shard is split, but the leadership was not transferred: " + answer.text(),

@@ -4,9 +4,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts hot-key relief for a key that causes nearly all the load of a hot shard. Relief spreads the key's reads over
- * the shard's replicas and limits the key's writes. A split would not help, because a slot cannot be divided and the
- * whole load would only move to another shard. The relief ends when the key's share of the load has fallen clearly or
- * the shard is no longer hot.
+ * the shard's replicas and limits the key's writes. Splitting the shard would not help, because the key's whole load
+ * would only move to another shard: a slot cannot be divided.
+ *
+ * <p>The relief ends when the key's share of the shard's load has fallen well below the share at which relief starts,
+ * or when the shard is no longer hot.
  */
 final class HotKeyRule {
 
@@ -50,7 +52,7 @@ final class HotKeyRule {
 
     /**
      * Returns the key that causes so much of the shard's load that a split would not help, or null if there is none.
-     * The key may already be treated as a hot key.
+     * The result can be a key whose reads are already being spread and whose writes are already limited.
      */
     @Nullable
     HotKey dominant(int shard) {

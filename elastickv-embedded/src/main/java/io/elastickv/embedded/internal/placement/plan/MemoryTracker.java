@@ -7,15 +7,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the memory that each node has left once all running and planned operations have delivered their data.
  *
- * <p>A node's memory report lists the shards whose replicas it has already subtracted from its free memory. This class
- * subtracts every other replica that the node has or is about to get. A replica that is being transferred is thus
- * counted exactly once, however old the report is. Memory that an operation will release is not counted as free until
- * the node reports it as free.
+ * <p>Each node reports its free memory, together with the replicas that this figure already accounts for. This class
+ * subtracts the size of every other replica that the node has or is about to get. A replica that is being transferred
+ * is thus counted exactly once, however old the report is.
+ *
+ * <p>Memory that an operation will release is not counted as free until the node reports it as free.
  */
 final class MemoryTracker {
 
     /**
-     * A merge moves its data in chunks. The largest chunk is smaller than a heap's data limit divided by this number.
+     * Gives an upper bound for the chunks in which a merge moves its data. Every chunk is smaller than the node's heap
+     * limit divided by this number. The heap limit is the heap usage at which the node refuses writes.
      */
     private static final int CHUNK_DIVISOR = 8;
 
@@ -50,7 +52,10 @@ final class MemoryTracker {
         }
     }
 
-    /** Subtracts a replica from the node's free memory, unless the node's own report has already done so. */
+    /**
+     * Subtracts the size of a replica from the node's free memory, unless the free memory that the node reported
+     * already accounts for the replica.
+     */
     void takeReplica(int shard, int node) {
         held[node] = held[node].plus(footprints[shard]);
         if (!reported[node].counted().contains(shards.state(shard).id())) {
@@ -98,10 +103,11 @@ final class MemoryTracker {
     }
 
     /**
-     * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor. The
-     * data moves in chunks, and the heap engine frees the old copy of each chunk as soon as the chunk has moved. An
-     * off-heap map keeps its memory until the shard {@code right} is deleted, so the node briefly holds all the data
-     * twice.
+     * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor.
+     *
+     * <p>The data moves in chunks. If the node stores data on the heap, it frees the old copy of each chunk as soon as
+     * the chunk has moved. If the node stores data off-heap, it frees the old copies only when the shard {@code right}
+     * is deleted, so it briefly holds that shard's data twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];

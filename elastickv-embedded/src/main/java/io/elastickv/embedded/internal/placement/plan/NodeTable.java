@@ -16,16 +16,21 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * How long the planner prefers other nodes after a node has failed to take a replica, as a multiple of the cooldown
-     * that follows a failure. The time is long enough for the other nodes to be tried.
+     * How long the planner prefers other nodes after a node has failed to take a replica. The unit is
+     * {@link PlanSettings.Cooldowns#failureMillis}, the wait before a failed operation is retried. The resulting time
+     * is long enough for the planner to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 
     final int size;
-    /** Whether the node is reachable and is neither joining nor draining. Means are computed over the active nodes. */
+    /**
+     * Whether the node is active, which means reachable and neither joining nor draining. {@link #mean} divides by the
+     * number of active nodes.
+     */
     final boolean[] active;
     /**
-     * Whether the node may receive replicas. The node must be active and must not be in the cooldown after a failure.
+     * Whether the node may receive replicas. The node must be {@link #active}. If it has failed to take a replica, the
+     * wait that follows a failure must also be over.
      */
     final boolean[] hostable;
     /** Whether the node recently failed to take a replica. Such a node is chosen only if no other node qualifies. */
@@ -91,8 +96,8 @@ final class NodeTable {
             zone[i] = zoneNumbers.computeIfAbsent(node.zone(), unused -> zoneNumbers.size());
             draining[i] = node.lifecycle() == NodeState.Lifecycle.DRAINING;
             up[i] = node.liveness() == NodeState.Liveness.UP;
-            // A draining node that is down counts as lost immediately, without the usual grace period, because the node
-            // is leaving anyway.
+            // A node that is down normally counts as lost only after a grace period. A draining node that is down
+            // counts as lost immediately, because it is leaving anyway.
             lost[i] = node.liveness() == NodeState.Liveness.DOWN
                     && (draining[i] || now - node.livenessSinceMillis() >= settings.graceMillis());
             active[i] = up[i] && node.lifecycle() == NodeState.Lifecycle.ACTIVE;
@@ -166,8 +171,9 @@ final class NodeTable {
     }
 
     /**
-     * Returns the mean of a metric per active node. The sum covers all nodes that are not lost, including draining and
-     * temporarily unreachable nodes, because the active nodes eventually have to carry that whole sum.
+     * Returns the sum of a metric divided by the number of active nodes. The sum covers all nodes that are not
+     * permanently lost. It includes draining and temporarily unreachable nodes, because the active nodes eventually
+     * have to carry their share too.
      */
     double mean(double[] metric) {
         double sum = 0;

@@ -27,7 +27,8 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
     public record Step(Rule rule, Operation operation, String reason) {}
 
     /**
-     * A group of actions that a rule considered but did not take for the same reason.
+     * A group of actions that one planning rule considered but did not take. All actions in the group were skipped for
+     * the same reason.
      *
      * @param rule the rule that considered the actions
      * @param subject the subject of the first action in the group, for example "shard 12"

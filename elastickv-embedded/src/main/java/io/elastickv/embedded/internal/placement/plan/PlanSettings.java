@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * The planner's settings. Times are in milliseconds. Loads are in the unit of {@link Costs} unless a name indicates
- * another unit.
+ * The planner's settings. Times are in milliseconds. Loads are in CPU nanoseconds per second (see {@link Costs}),
+ * unless the name of a setting indicates another unit.
  *
  * @param automation the kinds of operation that may start without an operator
  * @param replicationFactor the number of replicas that each shard should have, provided that there are enough nodes
@@ -55,7 +55,10 @@ public record PlanSettings(
             return load.opsPerSecond() * nanosPerOp + load.bytesPerSecond() * nanosPerByte;
         }
 
-        /** Returns the cost of each replica of a shard with this load, including the leader's replica. */
+        /**
+         * Returns the CPU nanoseconds per second that a shard with this load costs on each of its replicas, including
+         * the leader's replica.
+         */
         double replica(ShardLoad load) {
             return load.applyNanosPerSecond() * applyFactor;
         }
@@ -94,8 +97,8 @@ public record PlanSettings(
 
     /**
      * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. The
-     * values {@code scarce} and {@code room} are fractions of a node's capacity. The other values are multiples of the
-     * mean load.
+     * utilization thresholds {@code scarce} and {@code room} are fractions of a node's capacity. The other thresholds
+     * are multiples of the mean load of a node.
      *
      * @param start balancing takes load from a node that is above {@code start} times the mean, and gives load to a
      *     node that is below the mean divided by {@code start}
@@ -115,8 +118,8 @@ public record PlanSettings(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
 
         /**
-         * Returns a copy that ignores utilization, so that every node counts both as short of capacity and as having
-         * room.
+         * Returns a copy with which uneven load is spread however busy the nodes are. In the copy, every node counts as
+         * busy enough to give up load, and also as idle enough to take load.
          */
         public Balance whateverIsInUse() {
             return new Balance(start, stop, gain, leaderStart, leaderStop, 0, 1);

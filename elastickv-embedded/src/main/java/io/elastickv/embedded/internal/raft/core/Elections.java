@@ -17,10 +17,11 @@ final class Elections {
     private static final int LEARNER_CAMPAIGN_TIMEOUTS = 4;
 
     /**
-     * The number of election timeouts without a leader for which a candidate waits until every voter has responded. The
-     * candidate waits only if its votes cannot prove that it has all committed entries, because too many voters may
-     * have lost the tail of their logs. A voter that has not responded yet may still have the lost entries. After this
-     * time the group continues without that voter.
+     * How long a candidate may wait for the responses of all voters, in election timeouts since it last knew a leader.
+     *
+     * <p>A candidate waits only if so many voters may have lost the tail of their logs that a majority no longer proves
+     * that the candidate has all committed entries. A voter that has not responded yet may still have the lost entries.
+     * When the wait ends, the election proceeds without that voter.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -70,20 +71,25 @@ final class Elections {
     }
 
     /**
-     * Returns whether this member may be elected. Three conditions must hold. First, the member is a voter, or a voter
-     * whose removal may be uncommitted, or a learner that has known no leader for a long time. Second, its state
-     * machine contains all entries that were compacted from its log. Third, a possible loss of the tail of its log does
-     * not forbid it to vote.
+     * Returns whether this member may be elected. All of these conditions must hold:
+     *
+     * <ul>
+     *   <li>The member is a voter, a former voter whose removal may be uncommitted, or a learner that has known no
+     *       leader for a long time.
+     *   <li>The member's state machine contains all entries that were compacted from its log.
+     *   <li>The member is not barred from voting. A member can be barred if it may have lost the tail of its log.
+     * </ul>
      */
     private boolean mayCampaign() {
         return (s.members.selfVotes() || isBeingRemoved() || isLastResort()) && !s.stateLost() && mayVote();
     }
 
     /**
-     * Returns whether a configuration entry removes this member but may still be uncommitted (Ongaro, 4.2.2). Such a
-     * member must still be able to campaign. If no other member has the entry, this member's log is longer than theirs,
-     * and the others may be unable to win an election without its vote. Once elected, this member leads until the entry
-     * is committed, without counting itself in majorities.
+     * Returns whether a configuration entry that may still be uncommitted removes this member (Ongaro, 4.2.2).
+     *
+     * <p>A member that is being removed must still be able to campaign. If only this member has the entry that removes
+     * it, the others may need its vote, but it refuses because their logs are shorter. Once elected, this member leads
+     * until the entry is committed, without counting itself in majorities.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -93,14 +99,18 @@ final class Elections {
     /**
      * Returns whether this member should campaign although it is a learner.
      *
-     * <p>A learner campaigns to break the following deadlock. The learner has received entries that no voter has, from
-     * a leader that has since failed permanently. A candidate has a configuration, unknown to the learner, in which the
-     * learner is a voter, and the candidate needs the learner's vote. The learner cannot grant that vote, because the
-     * candidate's log is shorter than its own.
+     * <p>A learner campaigns to break the following deadlock:
+     *
+     * <ol>
+     *   <li>A leader sends entries only to the learner, and then fails permanently.
+     *   <li>A candidate needs the learner's vote, because the candidate's configuration lists the learner as a voter.
+     *       The learner does not know that configuration.
+     *   <li>The learner cannot grant the vote, because its log is longer than the candidate's.
+     * </ol>
      *
      * <p>A learner that campaigns does not count its own vote. It needs a majority of the voters in its configuration,
-     * which is all that Raft requires (Ongaro, 4.2.2). Once its log is committed, the learner transfers the leadership
-     * to a voter.
+     * which is all that Raft requires (Ongaro, 4.2.2). If the learner wins, it commits the entries in its log and then
+     * transfers the leadership to a voter.
      */
     private boolean isLastResort() {
         return quietTimeouts > LEARNER_CAMPAIGN_TIMEOUTS && s.members.self() >= 0;
@@ -116,9 +126,9 @@ final class Elections {
     void timerExpired() {
         long boundNanos = s.promise.bindsForNanos(s.config.self(), s.nowNanos);
         if (boundNanos > 0) {
-            // This member has promised not to campaign while the leader lease lasts, so the timer is extended beyond
-            // the end of that promise. The other members' promises expire at about the same time, so each member adds a
-            // different delay to avoid a split vote.
+            // This member has promised not to campaign while the leader's lease lasts, so extend the election timer
+            // beyond the end of that promise. The other members' promises expire at about the same time, so each member
+            // adds a different delay to avoid a split vote.
             long interval = s.config.heartbeatIntervalNanos();
             s.election.expireAfter(boundNanos + interval / 2 + turn() * interval, s.nowNanos, interval / 4);
             return;
@@ -272,8 +282,8 @@ final class Elections {
 
     void onPreVoteRequest(String from, PreVoteRequest m) {
         if (m.term() > s.election.term() && from.equals(s.election.leader())) {
-            // The current leader requests a pre-vote for a later term, so it has stopped leading. Most likely it has
-            // restarted.
+            // The sender is the leader that this member follows. A leader never requests a pre-vote for a later term,
+            // so the sender has stopped leading, most likely because it has restarted.
             becomeFollower(s.election.term(), null);
         }
         boolean granted = m.term() > s.election.term()

@@ -23,7 +23,8 @@ final class Replication {
     private long[] scratch = {};
 
     /**
-     * The time since which responses are expected from the followers. None are expected while the group is quiescent.
+     * The time at which the leader began to expect responses from the followers. The leader expects no responses while
+     * the group is quiescent, that is, idle and without heartbeats.
      */
     private long awaitedNanos;
 
@@ -205,7 +206,10 @@ final class Replication {
         return best == null ? null : best.name;
     }
 
-    /** Excludes a pause of this process from the time for which the followers have been silent. */
+    /**
+     * Moves each follower's time of last contact forward by {@code nanos}, so that a pause of this process does not
+     * count as silence of the followers.
+     */
     void compensateForPause(long nanos, long nowNanos) {
         for (Progress peer : peers) {
             peer.lastContactNanos = ElectionState.earlier(peer.lastContactNanos + nanos, nowNanos);
@@ -231,7 +235,8 @@ final class Replication {
             return false;
         }
         if (m.matchIndex() > log.lastIndex() || m.verifiedIndex() > log.lastIndex()) {
-            // The response is invalid, because a follower cannot have verified entries that the leader does not have.
+            // The response is invalid, because it claims that the follower's log matches the leader's log beyond the
+            // leader's last entry.
             return false;
         }
         boolean advanced = m.matchIndex() > peer.matchIndex;
@@ -257,15 +262,17 @@ final class Replication {
         if (acknowledged) {
             peer.matchIndex = 0; // The follower has lost acknowledged entries. Lowering matchIndex is always safe.
         }
-        // Skip back over all entries that cannot match, but not past the acknowledged entries (Ongaro, 3.5).
+        // Move the follower's next index back over all entries that, according to the rejection, cannot match the
+        // follower's log. Never move it back to an entry that the follower has acknowledged (Ongaro, 3.5).
         long candidate =
                 log.lastIndexNotAbove(Math.min(m.rejectHintIndex(), m.rejectedIndex() - 1), m.rejectHintTerm());
         peer.probeFrom(Math.max(candidate, peer.matchIndex) + 1);
     }
 
     /**
-     * Returns whether a follower's rejection is obsolete. That is the case if the leader sent the rejected request
-     * before it received the follower's latest acknowledgement, or before it last moved the follower's next index back.
+     * Returns whether a follower's rejection of an append request is obsolete. A rejection is obsolete if, since
+     * sending the request, the leader has received an acknowledgement from the follower or has moved the follower's
+     * next index back.
      */
     private static boolean isStale(Progress peer, long rejectedIndex, boolean acknowledged) {
         if (rejectedIndex == peer.nextIndex - 1) {
