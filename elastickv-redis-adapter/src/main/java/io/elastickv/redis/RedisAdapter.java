@@ -210,9 +210,9 @@ public final class RedisAdapter implements AutoCloseable {
          * each connection, so certificates can change without a restart. The supplier runs on the connection threads,
          * so it must be thread-safe and fast.
          *
-         * <p>The supplier may be the node's {@code Tls} object. If that object has a required name and
-         * {@link #requireClientCertificates} is set, the adapter accepts only clients whose certificate contains the
-         * name.
+         * <p>The supplier may be the node's {@code Tls} object. If that object requires a DNS name
+         * ({@code Tls.requireName}) and {@link #requireClientCertificates} is set, the adapter accepts only clients
+         * whose certificate contains that name.
          *
          * @param contexts supplies the context with the adapter's key and the trusted certificates
          * @return this builder
@@ -301,8 +301,10 @@ public final class RedisAdapter implements AutoCloseable {
          * maximum heap size, but at least 32 MiB.
          *
          * <p>Many clients send a whole pipeline before they read any reply. If the replies exceed this limit, such a
-         * client cannot make progress and is disconnected after five minutes. The limit does not include values that
-         * are still being fetched from the store for up to {@link #maxPipeline} commands.
+         * client cannot make progress and is disconnected after five minutes.
+         *
+         * <p>Values that are still being fetched from the store do not count toward the limit. Each client can have up
+         * to {@link #maxPipeline} commands that are fetching values.
          *
          * @param value the limit in bytes
          * @return this builder

@@ -26,8 +26,8 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
         Bytes bytes = encodeKey(value);
         try (var in = open(bytes)) {
             // Disable the serial filter for this trial deserialization. That is safe because this process has just
-            // written the bytes. The local filter is also irrelevant, because the node that later reads the entry may
-            // have a different filter.
+            // written the bytes. Passing this JVM's filter would also prove nothing, because the node that later reads
+            // the entry may have a different filter.
             in.setObjectInputFilter(info -> ObjectInputFilter.Status.ALLOWED);
             in.readObject();
         } catch (ClassNotFoundException e) {

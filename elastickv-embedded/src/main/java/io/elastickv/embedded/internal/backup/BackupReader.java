@@ -104,7 +104,10 @@ final class BackupReader implements AutoCloseable {
         }
     }
 
-    /** Returns the latest log time of any shard in the backup. Valid after {@link #read}. */
+    /**
+     * Returns the latest timestamp that any shard's log had reached when the backup was taken. Valid after
+     * {@link #read}.
+     */
     long latestMillis() {
         return latestMillis;
     }

@@ -26,9 +26,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Reduces a map that exceeds its bound to 90 % of the bound by removing the oldest entries. A run reads the keys twice.
- * The first pass samples the ages of the entries and chooses one age limit for the whole map. The second pass deletes
- * the entries that are older than the limit. Only one operation may use an instance at a time.
+ * Removes the oldest entries of a map that exceeds its maximum number of entries, until 90 % of that maximum remain. A
+ * run reads the keys twice. The first pass samples the ages of the entries and chooses one age limit for the whole map.
+ * The second pass deletes the entries that are older than the limit.
+ *
+ * <p>A call must not start until the future of the previous call has completed.
  */
 final class Eviction {
     private static final long LEASE_MILLIS = 10_000;
@@ -62,8 +64,8 @@ final class Eviction {
     }
 
     /**
-     * Evicts entries and returns their number. Returns 0 if another node is evicting. The cluster-wide lock prevents
-     * several nodes from each removing the same excess.
+     * Evicts entries and returns their number. Holds a cluster-wide lock meanwhile, because several nodes that each
+     * removed the excess would remove too much. Returns 0 if another node holds the lock.
      */
     CompletableFuture<Long> run() {
         return acquire(LeaseCommand.Action.TRY)
@@ -84,7 +86,10 @@ final class Eviction {
                         : delete(ages.oldest(size - keptEntries), size - keptEntries));
     }
 
-    /** Deletes at most {@code limit} old entries. An entry that is written again in the meantime is kept. */
+    /**
+     * Deletes at most {@code limit} old entries. An entry that is overwritten after this method has read its version is
+     * kept.
+     */
     private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit) {
         AtomicLong remaining = new AtomicLong(limit);
         return sumWhileLocked(page -> {

@@ -62,9 +62,9 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     }
 
     /**
-     * Reports writes that may have added entries to the map. The returned future completes when eviction has caught up,
-     * but at the latest after half of the time until the deadline, so that the write still finishes in time. The future
-     * completes on the same executor as the futures of {@code by}.
+     * Tells the map's eviction about writes that may have added entries. The returned future completes when eviction
+     * has made enough room for further writes. So that the caller still meets its deadline, the future completes at the
+     * latest after half of the remaining time. The future completes on the same executor as the futures of {@code by}.
      */
     public CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos) {
         if (bound == null) {
@@ -86,8 +86,8 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     }
 
     /**
-     * Returns a future with the outcome of {@code write} that also waits for {@link #written}. Failed writes are
-     * reported too, because they may have been applied.
+     * Waits for {@code write}, reports it to {@link #written} so that eviction can make room, and then completes with
+     * the outcome of {@code write}. A failed write is reported too, because it may have been applied.
      */
     <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
         if (bound == null) {

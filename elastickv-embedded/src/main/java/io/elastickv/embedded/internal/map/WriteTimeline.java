@@ -22,14 +22,15 @@ final class WriteTimeline {
     private static final int MAX_MARKS = 64;
 
     /**
-     * The time interval between two consecutive recordings of the shards' versions, on one shard. Among the writes of
-     * such a period, a lower version means an earlier write.
+     * Identifies the writes that one shard performed between two consecutive recordings of its version. Among these
+     * writes, a lower version means an earlier write.
      */
     record Period(int mark, int shard) {}
 
     /**
-     * One recording of the version that each shard had reached. The shards are identified by the last slots of their
-     * slot ranges. {@code number} is the position among all recordings, including those that have been dropped.
+     * The versions that the shards had reached at one time. {@code versions[i]} belongs to the shard that owns the slot
+     * range ending at {@code lastSlots[i]}. {@code number} counts the marks that were created before this one,
+     * including those that have been dropped.
      */
     private record Mark(long number, int[] lastSlots, long[] versions) {
         int runOf(int slot) {
@@ -61,7 +62,7 @@ final class WriteTimeline {
 
     /**
      * Returns the time interval in which the write with this slot and version happened. {@link #mark} must have
-     * completed at least once, and the result is valid only until its next call.
+     * completed at least once, and the result is valid only until {@code mark} is called again.
      */
     Period periodOf(int slot, long version) {
         int run = 0;
@@ -76,9 +77,9 @@ final class WriteTimeline {
     }
 
     /**
-     * Appends a recording of the shards' versions. If there are too many recordings, one is dropped, which joins the
-     * two time intervals next to it. The dropped recording is the one for which the joined interval is shortest
-     * relative to its age, so recent intervals stay short.
+     * Appends a mark (a recording of the shards' versions). If there are too many marks, one is dropped, which joins
+     * the time intervals before and after it. To keep recent intervals short, the method drops the mark that gives the
+     * lowest ratio of the joined interval's length to that interval's age.
      */
     private void add(Mark newest) {
         marks.add(newest);

@@ -117,7 +117,8 @@ final class Bootstrap {
             openRoutes(formed, known, created);
             if (storage != null) {
                 start(storage.replicas(), created, known, recovered == null);
-                // Delay the warm-up so that it does not slow down startup. Short-lived nodes skip it entirely.
+                // Warm up the code for shard splits only after a delay, so that the warm-up does not slow down startup.
+                // A node that closes before then skips the warm-up.
                 threads.after(WARM_UP_DELAY_NANOS, () -> SplitWarmUp.soon(config, threads.splits()));
             }
             return known;
@@ -148,8 +149,8 @@ final class Bootstrap {
         router.onChange(table -> membership.members().publishRoutes());
         membership.members().open(formed, router::route);
         List<Claim> claims = new ArrayList<>(CatalogFollower.claims(known, membership.members()));
-        // The saved copy of the catalog may lack splits that the replicas' logs contain. The router therefore also
-        // receives the slots that each local replica owns according to its log.
+        // This node's saved copy of the catalog may not show the latest splits, although the replicas' logs contain
+        // them. So also tell the request router which slots each local replica owns according to its log.
         created.forEach(host -> claims.addAll(ownClaims(host)));
         router.open(claims, loopOf);
         membership.members().publishRoutes();

@@ -134,8 +134,8 @@ final class LeaderPreference {
 
     private void handBack() {
         if (core.role() != Role.LEADER || selfNode.equals(preferredNode)) {
-            // Only the current leader transfers the leadership back. If the leader changes, the new leader starts its
-            // own delay when it learns that the node is reachable.
+            // Only the current leader transfers the leadership back to the preferred leader, so cancel this replica's
+            // timer. A new leader starts its own timer when it learns that the preferred leader's node is reachable.
             handBackAtNanos = NEVER;
             return;
         }

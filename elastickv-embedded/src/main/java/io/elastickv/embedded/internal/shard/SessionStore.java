@@ -13,9 +13,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the client sessions of a {@link SessionTable} and their results in least-recently-used order, and tracks their
- * size. Another thread may read the snapshot that {@link #capture} returns, because a session that is part of a
- * snapshot is copied before it is modified.
+ * Stores the client sessions of a {@link SessionTable}, least recently used first, with the results of their commands.
+ * Also tracks the memory that they use. Another thread may read the snapshot that {@link #capture} returns, because
+ * this store never modifies data that a snapshot shares, but copies that data first.
  */
 final class SessionStore {
 
@@ -43,7 +43,7 @@ final class SessionStore {
     static final long CLOSED = 0;
 
     /**
-     * A session as it was when a snapshot was taken. The session does not change while the snapshot can be read.
+     * A session as it was when a snapshot was taken. Later changes to the live session do not affect this record.
      *
      * @param id the session's ID, or {@link #CLOSED}
      * @param results the session's retained results
@@ -62,8 +62,8 @@ final class SessionStore {
     /** The total heap size of the sessions. */
     private long heapBytes;
     /**
-     * The number of snapshots taken so far. Results that were created before the latest snapshot may be shared with
-     * that snapshot, and must be copied before a change.
+     * The number of calls to {@link #capture} so far. A session's results that were created before the latest call may
+     * be shared with a snapshot, and must be copied before they are modified.
      */
     private int period;
 
@@ -134,8 +134,9 @@ final class SessionStore {
     }
 
     /**
-     * Replaces the oldest results that carry values with {@code instead}, until the values take at most
-     * {@code maxBytes} or only one such result remains.
+     * Limits the memory of the retained command results that contain values from the store. Replaces the oldest such
+     * results with {@code instead}, until the remaining values take at most {@code maxBytes} or only one such result is
+     * left.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
@@ -169,7 +170,7 @@ final class SessionStore {
         }
     }
 
-    /** Removes the session. Only its time of last use is kept, in {@link #lastClosedMillis}. */
+    /** Removes the session and its results, and raises {@link #lastClosedMillis} to the time of its last use. */
     void close(Session session) {
         session.results.forEach((sequence, result, order) -> {
             if (order > 0) {
@@ -182,8 +183,9 @@ final class SessionStore {
     }
 
     /**
-     * Records that a session that is not in this store was closed, and was last used at {@code lastUseMillis}. A later
-     * command of that session is then not mistaken for the first command of a new session.
+     * Raises {@link #lastClosedMillis} to {@code lastUseMillis}, the time of the last use of a closed session that this
+     * store does not hold. The shard uses that time to avoid mistaking a late command of a closed session for the first
+     * command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
@@ -234,8 +236,8 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // Both stores share the existing results. Taking over the snapshot count makes the new store treat those
-        // results as shared too, so each store copies them before a change.
+        // Both stores now share the sessions' results. A store treats results as shared if they were created under an
+        // earlier value of period. With the same period, each store therefore copies them before modifying them.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {
@@ -270,7 +272,10 @@ final class SessionStore {
         return session;
     }
 
-    /** Rebuilds the index of results that carry values. Call this method after all sessions are restored. */
+    /**
+     * Rebuilds the index of the retained command results that contain values from the store. Call this method after all
+     * sessions are restored.
+     */
     void restoreValues(ToIntFunction<CommandResult> size) {
         record Found(long order, Session session, long sequence, int size) {}
         List<Found> found = new ArrayList<>();

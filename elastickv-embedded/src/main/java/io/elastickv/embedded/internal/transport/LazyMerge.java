@@ -11,15 +11,16 @@ import org.jgroups.protocols.MERGE3;
 
 /**
  * A variant of JGroups' MERGE3 protocol, which reunites the separate membership views that exist after a network
- * partition. This variant searches for other views mainly when there is evidence that one exists. In each search, every
- * node sends all that it knows to every other node. With one search per second, that would be most of the work of an
- * idle node in a large cluster.
+ * partition. To find other views, every node periodically sends its membership information to every other node. Doing
+ * so every second would be most of the work of an idle node in a large cluster. This variant therefore skips most of
+ * these searches unless there is evidence that another view exists.
  */
 final class LazyMerge extends MERGE3 {
 
     /**
-     * The number of searches after each sign that another JGroups view exists. Several searches are needed, because the
-     * node that coordinates the merge must receive reports from all views within the same interval.
+     * The number of scheduled searches for other JGroups views that run after each sign that such a view exists. One
+     * search may not be enough, because the node that coordinates the merge must hear from all views between two of its
+     * periodic checks.
      */
     private static final int SEARCHES = 3;
 

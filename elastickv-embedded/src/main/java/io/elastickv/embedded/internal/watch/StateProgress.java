@@ -10,36 +10,41 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks how many of the current entries a watch's subscriber has received after a reset. The entries are sent in
- * steps, each of which covers a range of slots. As soon as a step is complete, new changes in its slots are delivered
- * too. A shard therefore has to retain its recent changes only for the duration of two steps, not until all entries
- * have been sent.
+ * Tracks the progress of a watch's reset, in which the subscriber receives all current entries of the watch.
+ *
+ * <p>The entries are sent in steps, each of which covers a range of slots. As soon as a step is complete, the
+ * subscriber also starts to receive the changes in that step's slots. A shard therefore does not have to retain its
+ * recent changes until all entries have been sent. Retaining them for the duration of two steps is enough.
  */
 final class StateProgress {
     /**
-     * The minimum number of slots whose entries are sent in one step. Each completed step starts a long poll for the
-     * changes in its slots, and this minimum limits the number of steps to 64.
+     * The minimum number of slots whose entries are sent in one step. After each step, the watch keeps a separate
+     * request open for the changes in the slots of that step. This minimum limits the number of steps, and thus of such
+     * requests, to 64.
      */
     private static final int STEP_SLOTS = 256;
 
     /**
-     * The minimum number of bytes that are sent in one step. A step should be smaller than the history of changes that
-     * a shard retains.
+     * The number of bytes that a step (the sending of the entries of one slot range) must reach before it may end. A
+     * step should have fewer bytes than the history of recent changes that a shard retains.
      */
     private static final long STEP_BYTES = 256 << 10;
 
     /**
-     * The bytes that each entry adds to the size of a step, in addition to its value. A shard's history of changes
-     * counts the same overhead for each change.
+     * The fixed number of bytes that each entry counts toward {@link #STEP_BYTES}, in addition to the length of its
+     * value. A shard adds the same number for each change when it measures its history of recent changes.
      */
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 
-    /** The bytes that each page adds to the size of a step, because even reading an empty page takes time. */
+    /**
+     * The fixed number of bytes that each page of entries counts toward {@link #STEP_BYTES}. Even an empty page counts,
+     * because reading it takes time.
+     */
     private static final int PAGE_OVERHEAD_BYTES = 4 << 10;
 
     /**
-     * The keys whose entries were not sent because they changed after the cursor, and whose changes have not been
-     * delivered yet.
+     * The keys that the subscriber still lacks. {@link #select} omitted their entries because they were written after
+     * the subscriber's position in the stream of changes. A key is removed from this set when its change is delivered.
      */
     private final Set<Bytes> missing = new HashSet<>();
 
@@ -47,7 +52,11 @@ final class StateProgress {
     private long bytes;
     private boolean allRead;
 
-    /** Returns the entries to send. An entry that is newer than the cursor is omitted and follows later as a change. */
+    /**
+     * Returns the entries of {@code page} to send to the subscriber. {@code cursor} is the subscriber's position in the
+     * stream of changes. An entry that was written after that position is omitted, because the subscriber will receive
+     * it as a change.
+     */
     List<Map.Entry<Bytes, VersionedValue>> select(EntryPage page, Cursor cursor) {
         List<Map.Entry<Bytes, VersionedValue>> selected = new ArrayList<>();
         bytes += PAGE_OVERHEAD_BYTES;
@@ -67,7 +76,10 @@ final class StateProgress {
         return nextSlot - firstOfStep >= STEP_SLOTS && bytes >= STEP_BYTES;
     }
 
-    /** Ends the current step before {@code nextSlot} and returns the first slot of that step. */
+    /**
+     * Ends the current range of slots, so that the next range starts at {@code nextSlot}. Returns the first slot of the
+     * range that has ended.
+     */
     int endStep(int nextSlot) {
         int first = firstOfStep;
         firstOfStep = nextSlot;

@@ -12,8 +12,8 @@ import java.util.List;
 public sealed interface Reply {
 
     /**
-     * The maximum {@link #weight} of a reply that contains several values. A reply with a single value can hold the
-     * largest value that the store allows.
+     * The maximum memory, in bytes (see {@link #weight}), of a reply that contains several values. A reply with a
+     * single value can hold the largest value that the store allows.
      */
     long MAX_BYTES = 64L << 20;
 

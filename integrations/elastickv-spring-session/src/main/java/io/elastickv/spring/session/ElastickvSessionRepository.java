@@ -47,8 +47,8 @@ import org.springframework.util.ClassUtils;
  * }</pre>
  *
  * <p>Saving a session merges the request's changes into the stored session and updates the session's index entries, all
- * in one transaction. The session and its index entries use the session ID as their hash tag, so a transaction spans
- * several shards only when the ID changes.
+ * in one transaction. The keys of the session and of its index entries contain the session ID as their hash tag, which
+ * puts them all in one shard. A transaction can therefore span several shards only when the session ID changes.
  *
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */
@@ -203,10 +203,10 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
     }
 
     /**
-     * Tries to save a change that makes the stored session smaller, such as the removal of an attribute, after the
-     * normal transaction was rejected. A node whose memory is full still accepts a write that is conditional on the old
-     * value, provided that the old value is longer than the new value. Returns false if the change could not be saved
-     * in this way.
+     * Tries to save a session without a transaction, after the transaction was rejected because a node's memory is
+     * full. Such a node still accepts a compare-and-set that replaces a value with a shorter one. This method thus
+     * works only for a change that makes the stored session smaller, such as the removal of an attribute. Returns false
+     * if the change could not be saved.
      */
     private boolean shrink(ElastickvSession session, SessionState own) {
         String id = session.getId();

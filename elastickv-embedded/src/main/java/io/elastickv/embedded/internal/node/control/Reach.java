@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members that a node is connected to. A node appends this information to its answer to
- * {@link RpcMethods#SURVIVING_REPLICAS}. Nodes of earlier releases ignore the appended bytes.
+ * The members that a node is connected to. When a node answers the request {@link RpcMethods#SURVIVING_REPLICAS}, it
+ * appends this record to the answer. If the requesting node runs an earlier release, it ignores the appended bytes.
  *
  * <pre>
  * settled u8 | count u16, each: name | count u16, each: name

@@ -28,26 +28,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forms a cluster from the seeds, or finds the cluster to which the seeds already belong.
+ * Forms a cluster from the seeds (the configured initial members), or finds the cluster to which the seeds already
+ * belong.
  *
- * <p>As in etcd, the first start of a cluster is static. Every initial member has the same seed list, which contains
- * the addresses of all initial members. Each member sends hello requests to the others until all have responded. The
- * layout is a pure function of the responses, so all members compute the same layout. Each member saves the layout to
- * disk before it participates in the cluster.
+ * <p>As in etcd, the initial members of a cluster are fixed in advance. All of them have the same seed list, which
+ * contains their addresses. Each member exchanges hellos (messages that describe the sender) with the others until all
+ * have responded. From these hellos alone, every member computes the same <em>layout</em>: the members, the number of
+ * shards and the replication factor. Each member saves the layout to disk before it participates in the cluster.
  *
- * <p>The cluster's layout identifies members by their data directories. A member that returns with an empty directory
- * also receives the layout, but must wait until the other members accept the new directory. The member then
- * participates without its former replicas. Recreating those replicas empty would be unsafe, because they would vote as
- * if they still had their logs.
+ * <p>The layout (the cluster's description of its members) records each member's data directory. A member that has lost
+ * its data and returns with an empty directory receives the layout from the other members, but must wait until they
+ * accept the new directory. The member then participates without its former replicas. Recreating those replicas empty
+ * would be unsafe, because they would vote as if they still had their logs.
  *
- * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. The members
- * that know this may have joined that cluster later, in which case they are not among the node's seeds. However, those
- * members keep trying to contact the node at its old address. The node therefore listens briefly before it offers to
- * form a new cluster. It makes no offer while any node reports that it knows this node from an existing cluster.
+ * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. Asking the
+ * seeds does not always reveal this, because the members that know the node may all be later additions that are not in
+ * its seed list. Those members keep trying to contact the node at its old address, so the node listens briefly before
+ * it offers to form a new cluster. It makes no offer while any node reports that it knows this node from an existing
+ * cluster.
  *
- * <p>Members that were started with different settings log the conflict and wait until the misconfigured member
- * restarts with corrected settings. One member's mistake must not stop the others. Only the latest hello of each member
- * counts.
+ * <p>If the initial members were started with conflicting settings, they log the conflict and wait instead of failing,
+ * because one member's mistake must not stop the others. When the misconfigured member restarts with corrected
+ * settings, its new hello replaces its earlier one and the cluster can form.
  *
  * <p>Thread-safe. The outcome is reported once.
  */
@@ -56,9 +58,9 @@ final class Formation {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
     /**
-     * The number of polls for which a node only listens before it offers to form a new cluster. The wait lets the
-     * members of an existing cluster find the node first. Those members try to contact the node at least every 300 ms,
-     * and the next poll queries them within another 100 ms.
+     * The number of calls to {@link #poll} during which this node does not yet offer to form a new cluster. If this
+     * node is already a member of a cluster, the wait lets the other members find it first. They try to contact this
+     * node at least every 300 ms. Within another 100 ms, the next poll asks them for their cluster.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -72,7 +74,10 @@ final class Formation {
     }
 
     private final Hello self;
-    /** The hello that this node sends while it does not offer to form a cluster. */
+    /**
+     * The hello (self-description) that this node sends while it does not offer to form a cluster. It claims that this
+     * node stores no data, so that no receiver forms a cluster with this node.
+     */
     private final Hello guest;
 
     private final List<PeerAddress> seeds;
@@ -89,16 +94,16 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of all nodes, seeds or not, whose cluster has removed this node or knows it with another data
-     * directory.
+     * The addresses of the nodes, seeds or not, that report this node as a former or current member of their cluster.
+     * Either that cluster has removed this node, or it has recorded a different data directory for this node.
      */
     private final Set<String> remembering = new TreeSet<>();
 
     private @Nullable String disagreement;
     private int polls;
     /**
-     * The nodes that are contacting this node and have responded to its hello request. {@code pendingCallers} holds
-     * those that have not responded yet.
+     * The nodes that are not seeds, have contacted this node, and have answered the hello request that this node then
+     * sent to them. {@code pendingCallers} holds those that have not answered yet.
      */
     private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
@@ -187,10 +192,12 @@ final class Formation {
     }
 
     /**
-     * Returns the hello to send to an address. The regular hello is sent if the receiver's cluster already knows this
-     * node, so that the receiver can recognize this node's new data directory. The regular hello is also sent while
-     * this node offers to form a cluster. In all other cases, the hello is marked as storage-less, which keeps the
-     * receiver from forming a cluster with this node.
+     * Returns the hello (this node's self-description) to send to an address. The true description is sent while this
+     * node offers to form a cluster. It is also sent to a receiver whose cluster already knows this node, so that the
+     * receiver can recognize this node's new data directory.
+     *
+     * <p>In all other cases, the hello claims that this node stores no data, which keeps the receiver from forming a
+     * cluster with this node.
      */
     private synchronized Hello helloTo(PeerAddress address) {
         return isOffering() || remembering.contains(address.toString()) ? self : guest;
@@ -251,7 +258,7 @@ final class Formation {
         }
         ClusterLayout layout = hello.layout();
         if (layout != null && left.test(layout)) {
-            return; // This node has left the seed's cluster, and the seed will leave it too.
+            return; // Ignore a cluster that this node has left. The seed will leave it too.
         }
         if (layout != null) {
             synchronized (this) {
@@ -266,7 +273,7 @@ final class Formation {
         synchronized (this) {
             remembering.remove(seed.toString());
             if (hello.storageless()) {
-                answers.remove(seed.toString()); // The seed is storage-less, or does not offer to form a cluster yet.
+                answers.remove(seed.toString()); // The seed stores no data, or does not offer to form a cluster yet.
                 return;
             }
             rejections.remove(seed.toString());
@@ -276,8 +283,8 @@ final class Formation {
     }
 
     /**
-     * Handles the hello of a node that is contacting this node but is not a seed. The hello matters only if the
-     * sender's cluster knows this node.
+     * Handles the hello (self-description) of a node that is contacting this node but is not in the seed list. The
+     * hello matters only if the sender's cluster lists this node as a current or initial member.
      */
     private void onCallerHello(PeerAddress caller, Hello hello) {
         if (done) {
@@ -344,7 +351,8 @@ final class Formation {
 
     /**
      * Records that a seed belongs to a cluster that does not include this node. A single seed may itself be
-     * misconfigured, so this node is refused only once a majority of the seeds report this.
+     * misconfigured, so this node gives up entering a cluster only once a majority of the seeds have reported such a
+     * cluster.
      */
     private void rejectedBy(PeerAddress seed, String why) {
         boolean most;

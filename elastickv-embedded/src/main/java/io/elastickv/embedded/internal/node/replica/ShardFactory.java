@@ -123,8 +123,8 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Record that the split is committed before the child writes anything. A restart that finds the child
-                // then replays the parent's log at least up to the split.
+                // Before the new shard writes anything, record in the log that the split entry is committed. If a
+                // restart finds the new shard, it then replays the log of the original shard at least up to that entry.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

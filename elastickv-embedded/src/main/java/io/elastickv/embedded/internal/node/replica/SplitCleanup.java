@@ -14,12 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the entries that a split left in a storage bucket which two shards now share, so that the shards can move the
- * entries apart. Not thread-safe.
+ * After a split, the two resulting shards may share a hash map that holds entries of both. This class starts the search
+ * for the entries that must be copied out of that map to separate the shards. Not thread-safe.
  *
  * <p>The search runs outside the event loops. It starts after a delay, because it is not urgent and the processors are
- * busy right after a split. All replicas apply a split at about the same time, so each node derives a different delay
- * from its name. The nodes then search at different times, and some of them are usually free to serve requests.
+ * busy right after a split.
+ *
+ * <p>All replicas apply a split at about the same time. To keep their nodes from all searching at once, each node
+ * derives its delay from its own name. Some of the nodes are then usually free to serve requests.
  */
 public final class SplitCleanup {
 

@@ -178,8 +178,9 @@ final class CatalogCodec {
     }
 
     /**
-     * Encodes the settings. The first format is used while the cluster version is {@link ClusterVersion#FIRST}, so that
-     * nodes of the first release can read the record. Later cluster versions use the second format.
+     * Encodes the settings. While the cluster version is {@link ClusterVersion#FIRST}, the record has its original
+     * format, so that nodes of the first release can read it. With a later cluster version, the record has a newer
+     * format that also stores the cluster version.
      */
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;

@@ -32,8 +32,9 @@ final class StepRunner {
     }
 
     /**
-     * Discards what this driver knows about the requests that it has sent for the running operations. Afterwards, every
-     * step assumes that a request from another driver may still take effect.
+     * Discards what this driver knows about the requests that it has sent for the running operations. Afterwards, this
+     * driver acts as if it had just taken over: it assumes that an earlier request for an operation's current step may
+     * still take effect.
      */
     void forget() {
         attempts.clear();
@@ -66,8 +67,8 @@ final class StepRunner {
         List<Map.Entry<CatalogOperation, StepResult>> advances = new ArrayList<>();
         results.forEach((operation, result) -> advances.add(Map.entry(operation, joined(result))));
         if (!fit(advances, context)) {
-            // At least one result would make the catalog inconsistent. Fail only the affected operations, so that the
-            // other operations can continue.
+            // Recording all step results would make the catalog inconsistent. Check each result alone, and fail only
+            // the operations whose results are invalid, so that the other operations can continue.
             advances.replaceAll(one -> Map.entry(one.getKey(), valid(one, context)));
         }
         CatalogEdit edit = context.catalog().edit();
@@ -174,7 +175,7 @@ final class StepRunner {
     private static boolean mayStillComplete(Steps steps, CatalogOperation operation, DriverContext context) {
         DriverSettings settings = context.settings();
         // Wait no longer than the grace period, after which a node that is down counts as lost. The replicas on a lost
-        // node must be replaced, which is impossible while this operation keeps the shards busy.
+        // node must be replaced, and no replacement can start on a shard while this operation is running on it.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
         return steps.isHalfDone(operation) && context.now() - context.period().seenSince(operation) < maxWaitMillis;

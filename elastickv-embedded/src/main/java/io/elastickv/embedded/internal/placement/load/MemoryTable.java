@@ -12,8 +12,8 @@ import java.util.Set;
 public final class MemoryTable {
 
     /**
-     * The typical size of a key in the index. It is used to estimate the memory of a shard whose replicas do not report
-     * their size in memory.
+     * The typical number of bytes that a shard's key index needs per entry. Used to estimate the memory of a shard
+     * whose replicas do not report their memory use.
      */
     private static final long ASSUMED_INDEX_BYTES = 100;
 

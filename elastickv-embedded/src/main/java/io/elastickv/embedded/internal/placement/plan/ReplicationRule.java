@@ -8,9 +8,9 @@ import java.util.List;
  * Keeps every shard at the replication factor. The rule replaces replicas on lost nodes, adds missing replicas and
  * removes surplus replicas. The rule also promotes or removes learners that an earlier operation left behind.
  *
- * <p>A replica still counts while its node has been down for less than the grace period, so restarting a node moves no
- * data. A new replica becomes a voter before the old replica is removed. The shards that are closest to losing their
- * quorum are repaired first.
+ * <p>A replica on a node that is down still counts toward the replication factor until a grace period has passed, so
+ * restarting a node moves no data. A new replica becomes a voter before the old replica is removed. The shards that are
+ * closest to losing their quorum are repaired first.
  */
 final class ReplicationRule {
 
@@ -164,9 +164,9 @@ final class ReplicationRule {
     }
 
     /**
-     * Removes a surplus follower of the shard. A follower on an unreachable node is chosen first, then a follower on a
-     * draining node. Further ties are broken in favor of removing from the zone with more replicas of the shard, and
-     * then from the more heavily loaded node.
+     * Removes a surplus follower of the shard. In order of priority, the method prefers a follower that is on an
+     * unreachable node, on a node that is being drained, in a zone with more replicas of the shard, and on a more
+     * heavily loaded node.
      */
     private void removeOneOf(int shard, int present) {
         int worst = -1;

@@ -37,10 +37,12 @@ final class AppendWindow {
     private boolean draining;
 
     /**
-     * Whether the leader sends only one append request at a time, on the bulk connection (the connection for large
-     * messages). The leader does so after the send queue of that connection was full, or while the connection may still
-     * hold obsolete requests that the follower will reject. The connection preserves order, so the arrival of the
-     * single request proves that the older requests are gone.
+     * Whether the leader is waiting for a backlog on the bulk connection (the connection for large messages) to clear.
+     * A backlog is assumed after the send queue was full, or while the connection may hold obsolete requests that the
+     * follower will reject.
+     *
+     * <p>In this state, the leader sends one append request at a time, always on the bulk connection. The connection
+     * preserves order, so the arrival of that request proves that the backlog is gone.
      */
     private boolean recovering;
 
@@ -80,7 +82,10 @@ final class AppendWindow {
         return arrivedIndex >= sentIndex;
     }
 
-    /** Returns whether an append on the bulk connection has not arrived yet, so that a heartbeat could overtake it. */
+    /**
+     * Returns whether an append request on the bulk connection has not reached the follower yet. A heartbeat, which
+     * uses the other connection, could overtake that request.
+     */
     boolean hasBulkInFlight() {
         return bulk && !allArrived();
     }
@@ -114,9 +119,9 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // A large request must wait until the small requests have arrived, so sending stops until then. A small
-            // request does not stop the sending, because further entries may make it large enough to follow the earlier
-            // requests on the bulk connection.
+            // If this request is large, stop sending until the earlier small requests have arrived. If this request is
+            // small, keep trying: with further entries it may become large, and can then follow the earlier large
+            // requests on the bulk connection without waiting.
             draining = viaBulk;
             return false;
         }
@@ -189,7 +194,10 @@ final class AppendWindow {
         return paused || hasBulkInFlight() ? retryAtNanos - nowNanos : Long.MAX_VALUE;
     }
 
-    /** Ends a pause and restarts the retry timer. The delay doubles, up to the election timeout. */
+    /**
+     * Resumes sending if a full send queue had paused it, and restarts the retry timer. Each call doubles the timer's
+     * delay, up to the election timeout.
+     */
     void retry(long nowNanos) {
         paused = false;
         retryDelayNanos = Math.min(2 * retryDelayNanos, config.electionTimeoutNanos());

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads durable entries on a dedicated thread. Blocking reads use this thread too, because interrupting a thread during
- * a read closes the {@code FileChannel}, and the reader thread is never interrupted.
+ * Reads durable entries on a dedicated thread. Even a caller that blocks for the result does not read on its own
+ * thread, because an interrupt during the read would close the {@code FileChannel}. The dedicated thread is never
+ * interrupted.
  */
 final class LogReader {
 

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Replays the log at startup, and distinguishes a write that a crash has interrupted from actual corruption.
  *
- * <p>The log is written in frames, each of which holds the records of one group commit. A single writer starts a frame
- * only after all earlier frames are durable. A valid frame header therefore proves that all earlier data was durable
- * and may have been acknowledged. This leads to three cases:
+ * <p>The log is written in frames, each of which holds a batch of records that are synced together. The only writer
+ * starts a frame only after all earlier frames are durable. A valid frame header therefore proves that all earlier data
+ * was durable and may have been acknowledged. Recovery distinguishes three cases:
  *
  * <ul>
  *   <li>Unreadable data that is followed by a valid frame is corrupt. The node must not start, because it would have
@@ -28,14 +28,14 @@ import org.slf4j.LoggerFactory;
  *       number that differs for each use of a file.
  * </ul>
  *
- * <p>With {@link Durability#MEMORY}, most frames are not synced. Only a frame that was written when all earlier frames
- * were durable is marked as a <em>barrier</em>. After a process crash, the operating system still has all writes, so
- * recovery works as with synced frames.
+ * <p>With {@link Durability#MEMORY}, most frames are not synced, so a valid frame does not prove that the earlier
+ * frames were durable. A frame for which they were durable is marked as a <em>barrier</em>. If only the process has
+ * crashed, the operating system still has all writes, so recovery ignores these marks and works as with synced frames.
  *
  * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced frame may be missing.
- * Unreadable data then counts as corrupt only if a later frame is marked as having been written after a sync. Otherwise
- * the log is cut off at the unreadable data. In addition, all groups are marked as having possibly lost acknowledged
- * entries.
+ * Recovery then marks all groups as having possibly lost acknowledged entries. If a later frame is marked as having
+ * been written after a sync, unreadable data before that frame counts as corrupt. Without such a frame, the log is cut
+ * off at the unreadable data.
  */
 final class LogRecovery {
 
@@ -70,8 +70,8 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether this recovery detected that unsynced writes may have been lost. The result does not cover a loss
-     * that an earlier startup detected, because that loss is already recorded in the logs of the affected groups.
+     * Returns whether this startup detected that unsynced writes may have been lost. A loss that an earlier startup
+     * detected is not reported again, because it is already recorded in the logs of the affected groups.
      */
     boolean isMemoryLost() {
         return memoryLost;
@@ -91,7 +91,8 @@ final class LogRecovery {
                 readSealed(segments.get(i), segments.get(i + 1).header.previousEnd(), replay);
             }
             SegmentWriter writer = readLast(segments.get(0), last, replay);
-            // A crash may have interrupted the freeing of segments, and the limit on spare files may have changed.
+            // Apply the limit on spare files (segment files kept for reuse), which may have changed since the last run.
+            // Also free the obsolete segments, in case a crash interrupted that work.
             files.trimSpares();
             files.release(files.start());
             return writer;
@@ -189,10 +190,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // A reused file contains stale data after its last frame, so an interrupted write cannot be located and
-            // erased. If a second write at the same offset were interrupted too, the records of the two writes could be
-            // confused. Unless the log was closed cleanly, the writer therefore leaves a reused file and continues in a
-            // new segment.
+            // In a reused file, the remains of an interrupted write cannot be told from the file's old contents, so
+            // they cannot be erased. If a second write at the same offset were interrupted too, the records of the two
+            // writes could be confused. Unless the log was closed cleanly, the writer therefore stops using a reused
+            // file and continues in a new segment.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
@@ -270,8 +271,8 @@ final class LogRecovery {
     }
 
     /**
-     * Erases a torn write. The file was filled with zeros, so any non-zero bytes after the last valid frame come from a
-     * write that a crash interrupted.
+     * Erases a torn write. The file was filled with zeros before its first frame was written, so any non-zero bytes
+     * after the last valid frame come from a write that a crash interrupted.
      */
     private void cutOff(Segment segment, NodeFile file, long at) throws IOException {
         String problem = scanner.problem();

@@ -18,8 +18,8 @@ final class TermRuns {
     }
 
     /**
-     * Returns the term of the entry at {@code index}, or 0 if the index precedes the first run. The last run is
-     * unbounded.
+     * Returns the term of the entry at {@code index}, or 0 if the index is before the first recorded entry. For an
+     * index beyond the end of the log, returns the last recorded term.
      */
     long termAt(long index) {
         for (int i = size - 1; i >= 0; i--) {
@@ -52,8 +52,8 @@ final class TermRuns {
     }
 
     /**
-     * Removes the terms before {@code index}, and records {@code term} as the term at {@code index} even if it was
-     * unknown.
+     * Forgets the terms of the entries before {@code index}, and records that the entry at {@code index} has
+     * {@code term}. No term needs to have been recorded for that entry before.
      */
     void beginAt(long index, long term) {
         int drop = 0;
