@@ -65,7 +65,7 @@ final class AddressesIT {
 
     @Test
     void aFounderThatLostItsDirectoryWaitsForTheOthersAndTakesItsPlaceAgain() {
-        awaitProblem(start("b", "b", FreePorts.choose()), "waits for node a");
+        awaitProblem(start("b", "b", FreePorts.choose()), "is waiting for node a");
         start("c", "c", FreePorts.choose());
         ElastickvNode founder = start("a", "a", FreePorts.choose());
         founder.store().withTimeout(PATIENCE).put(KEY, KEY);

@@ -264,7 +264,7 @@ final class LifecycleIT {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .untilAsserted(() -> assertThatThrownBy(() -> alone.awaitReady(Duration.ofSeconds(1)))
-                            .hasMessageContaining("the cluster " + cluster)
+                            .hasMessageContaining("belongs to cluster " + cluster)
                             .hasMessageContaining("Restart this node to rejoin the original cluster"));
             alone.close();
             try (ElastickvNode returned = builders.get(0).start()) {
