@@ -152,7 +152,8 @@ final class Subscription<K, V> {
                 case RESET -> {
                     if (!startsLate && (!needsOld || synced.isDone())) {
                         LOG.warn(
-                                "A listener of the cache {} has missed events that are not in the watch history.",
+                                "A listener of the cache {} has missed events, because they were dropped from the"
+                                        + " watch history before the listener received them.",
                                 cache.getName());
                     }
                     resetting = true;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Answers queries, concurrently with the apply thread.
  *
  * <p>Expiry is judged by the log time, which is the latest timestamp in the applied log entries. A value counts as
- * absent once the log time reaches its expiry time. Queries that list or count keys use only the log time and ignore
- * the clock.
+ * absent once the log time reaches its expiry time. Queries that list or count keys apply only this rule, so they may
+ * include a key that has expired by the wall clock.
  *
  * <p>A value may have expired by the clock, but not yet by the latest timestamp in the applied log entries. A
  * linearizable read of such a value returns {@link QueryResult.NeedsTime}, which tells the caller to append a newer

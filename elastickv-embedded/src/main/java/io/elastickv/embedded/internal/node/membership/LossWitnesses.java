@@ -46,7 +46,8 @@ final class LossWitnesses {
     }
 
     /**
-     * Returns the strongest objection, or null if the survivors confirm the claim.
+     * Checks the caller's statement that {@code lostNodes} are lost against the reports of the other nodes. Returns a
+     * reason to refuse the recovery, or null if there is none.
      *
      * @param lostNodes the nodes whose data the caller takes for lost
      * @param groups the groups that have no majority without those nodes

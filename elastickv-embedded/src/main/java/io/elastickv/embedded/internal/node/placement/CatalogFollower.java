@@ -216,9 +216,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // To detect this node's own removal, compare the stored member list before and after this update. Comparing two
-        // catalog revisions could miss the removal, because the first revision that a restarted node receives may
-        // already lack the node.
+        // This node was removed if it is in the member list that it had saved on disk, but not in the new list. The
+        // catalog revision that it received before is not enough: after a restart, even the first revision that the
+        // node receives may already lack the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));
