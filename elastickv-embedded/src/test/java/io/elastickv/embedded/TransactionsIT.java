@@ -180,7 +180,7 @@ final class TransactionsIT extends ServicesFixture {
                     return null;
                 }))
                 .isInstanceOf(InvalidRequestException.class)
-                .hasMessageContaining("at most 1000");
+                .hasMessageContaining("the limits are 1000 keys");
         assertThat(node.store().get(b("own"))).isEmpty();
     }
 
