@@ -306,7 +306,9 @@ public final class Membership implements Greeting.Members {
         }
         if (!directory.nodeId().equals(request.nodeId())) {
             return new Made(
-                    false, "the node has data directory " + directory.nodeId() + " instead of " + request.nodeId());
+                    false,
+                    "the request is for data directory " + request.nodeId() + ", but the node has data directory "
+                            + directory.nodeId());
         }
         try {
             if (members.learn(request.shard(), request.committed())) {
