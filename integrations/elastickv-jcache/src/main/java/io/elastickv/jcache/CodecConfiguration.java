@@ -22,7 +22,10 @@ import javax.cache.configuration.MutableConfiguration;
 public final class CodecConfiguration<K, V> extends MutableConfiguration<K, V> {
     private static final long serialVersionUID = 1L;
 
+    /** The codec for the keys of the cache. */
     private final Codec<K> keys;
+
+    /** The codec for the values of the cache. */
     private final Codec<V> values;
 
     /**
