@@ -256,7 +256,7 @@ final class ElasticityIT {
         alone.start().close();
         assertThatThrownBy(() -> join("n9", List.of("127.0.0.1:1")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("alone in")
+                .hasMessageContaining("whose only member is this node")
                 .hasMessageContaining("empty directory");
     }
 
