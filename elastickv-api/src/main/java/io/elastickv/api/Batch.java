@@ -40,8 +40,9 @@ public final class Batch {
     }
 
     /**
-     * The kinds of steps that exist since the first release. No kinds will be added to this interface, so a switch over
-     * its subtypes remains exhaustive. Newer kinds implement only {@link Action}.
+     * A batch step of one of the kinds that the first release of Elastickv already had. This interface will get no new
+     * subtypes, so a switch over its subtypes remains exhaustive. Kinds of steps that were added later implement only
+     * {@link Action}.
      */
     public sealed interface Step extends Action {
         @Override

@@ -209,8 +209,8 @@ public interface DistributedMap<K, V> {
      * stored, the function runs again, so it must not have side effects. Only one of the function's results is stored,
      * and that result is stored only once.
      *
-     * <p>Once a concurrent change has forced a retry, this node runs its computations on that key one at a time, so
-     * that they do not force each other to retry.
+     * <p>Once a concurrent change of the key has forced the function to run again, this node queues its {@code compute}
+     * calls for that key and runs them one at a time. This keeps the calls from forcing each other to run again.
      *
      * @param key the key to update
      * @param function receives the key and the current value, which is null if there is no entry; returns the new

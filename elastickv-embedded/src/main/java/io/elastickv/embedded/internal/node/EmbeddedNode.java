@@ -435,10 +435,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // Close the connections to the cluster, so that the peers treat this failed node as down. Unless the node
-            // is restarted within the grace period, the peers then replace its replicas. A node that is not in a
-            // cluster yet skips this step, because it must stay connected to report its failure to the other seed
-            // nodes.
+            // Close the connections to the cluster, so that the peers treat this failed node as down. If the node stays
+            // down for longer than replaceDeadNodesAfter, the peers rebuild its replicas elsewhere. A node that is not
+            // in a cluster yet keeps its connections, because it must report its failure to the other nodes that are
+            // forming the cluster.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }

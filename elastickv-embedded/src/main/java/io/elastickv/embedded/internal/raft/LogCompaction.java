@@ -30,9 +30,9 @@ final class LogCompaction {
     }
 
     /**
-     * Discards log entries that a checkpoint covers. Normally, this requires at least two stored checkpoints, and only
-     * the entries up to the oldest checkpoint are discarded. The compaction is skipped if it would discard entries that
-     * an active follower still needs.
+     * Discards log entries that a checkpoint covers. Unless {@code pressing} is true, at least two checkpoints must be
+     * stored, only the entries up to the oldest checkpoint are discarded, and the compaction is skipped if it would
+     * discard entries that an active follower still needs.
      *
      * @param pressing whether the log must stop growing. If true, the followers' progress is ignored. If the newest
      *     checkpoint also covers the whole log, the log is compacted up to that checkpoint.

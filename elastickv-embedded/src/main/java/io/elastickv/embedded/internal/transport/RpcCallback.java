@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.transport;
 import java.nio.ByteBuffer;
 
 /**
- * Receives the outcome of one RPC. Exactly one of the two methods is called, exactly once, on a transport thread, an
- * event loop or the monitor thread. The callback is not invoked from within the method that sends the request, unless
- * the channel is closed. The methods must not block.
+ * Receives the outcome of one RPC. Exactly one of this interface's two methods is called, exactly once. The call is
+ * made on a transport thread, an event loop or the thread that monitors RPC timeouts. The callback is not invoked from
+ * within the method that sends the request, unless the channel is closed. The methods must not block.
  */
 public interface RpcCallback {
     /**

@@ -12,21 +12,25 @@ import java.util.Set;
 /**
  * Tracks the progress of a watch's reset, in which the subscriber receives all current entries of the watch.
  *
- * <p>The entries are sent in steps, each of which covers a range of slots. As soon as a step is complete, the
- * subscriber also starts to receive the changes in that step's slots. A shard therefore does not have to retain its
- * recent changes until all entries have been sent. Retaining them for the duration of two steps is enough.
+ * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
+ * happen meanwhile must be sent too, and a shard retains its recent changes only for a limited time. As soon as a step
+ * is complete, the subscriber therefore starts to receive the changes in that step's slots. A shard then has to retain
+ * a change only for the duration of two steps, instead of until all entries have been sent.
  */
 final class StateProgress {
     /**
-     * The minimum number of slots whose entries are sent in one step. After each step, the watch keeps a separate
-     * request open for the changes in the slots of that step. This minimum limits the number of steps, and thus of such
-     * requests, to 64.
+     * The minimum number of slots in one step. A watch sends the current entries to its subscriber in steps, each of
+     * which covers a range of slots. For each completed step, the watch keeps one request open that waits for changes
+     * in that step's slots. With 16,384 slots in total, this minimum limits the steps, and thus the open requests, to
+     * 64.
      */
     private static final int STEP_SLOTS = 256;
 
     /**
-     * The number of bytes that a step (the sending of the entries of one slot range) must reach before it may end. A
-     * step should have fewer bytes than the history of recent changes that a shard retains.
+     * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
+     * which covers a range of slots, and a step may end once it has sent this many bytes. A step should be smaller than
+     * the history of recent changes that a shard retains, because the subscriber later needs the changes that happened
+     * during the step.
      */
     private static final long STEP_BYTES = 256 << 10;
 

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * always sent in the order of the commands.
  *
  * <p>All methods except {@link #ended} must be called on the connection's event loop. Commands that complete on other
- * threads are collected in a lock-free list. The event loop is woken only when a command is added to the empty list.
+ * threads are handed to the event loop through a lock-free list. Adding a command wakes the event loop only if the list
+ * was empty.
  */
 final class CommandPipeline {
 

@@ -88,9 +88,9 @@ final class PendingLoads {
             throw e;
         }
         if (settings.isBounded()) {
-            // The loaded value was written through the store instead of the map, and only a write through the map
-            // evicts entries when the map is too large. This compare-and-set never succeeds, and serves only to trigger
-            // that eviction.
+            // The cache's entries are in a size-limited map, which evicts entries only after a write through the map's
+            // own methods. The loaded value bypassed those methods and was written directly to the key-value store.
+            // This compare-and-set never succeeds, and serves only to make the map evict entries if it is too large.
             entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
         }
         return loaded.cached ? loaded.value : entries.get(key).orElse(loaded.value);

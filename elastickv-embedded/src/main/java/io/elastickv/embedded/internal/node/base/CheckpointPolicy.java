@@ -44,10 +44,10 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
     }
 
     /**
-     * Returns how long the checkpoint writer pauses, as a multiple of the time that it has just worked. The result is
-     * normally 3, with which checkpoints hardly slow down writes even on busy processors (docs/benchmarks.md). The
-     * result drops as checkpoints become overdue. It is 0 if something is waiting for a checkpoint or the log is too
-     * large.
+     * Returns how long the checkpoint writer pauses after a period of work, as a multiple of that period. The result is
+     * normally 3. With such pauses, checkpoints hardly slow down the application's writes, even on busy processors
+     * (docs/benchmarks.md). The result drops as a checkpoint becomes overdue. It is 0 if a caller is waiting for a
+     * checkpoint or the log is too large, because {@code urgency} is then very high.
      *
      * @param urgency the amount of log written, as a multiple of the amount that makes a checkpoint due
      */

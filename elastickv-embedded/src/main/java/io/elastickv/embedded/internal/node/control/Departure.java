@@ -13,9 +13,9 @@ import java.nio.ByteBuffer;
  * announcement, the placement driver, which balances the leaders, would transfer the leaderships back while this node
  * is still reachable.
  *
- * <p>A Raft leader that runs an earlier release of Elastickv ignores the announcement. Such a leader still cannot
- * transfer its leadership to a closing node: it asks the target node before every transfer, and a closing node refuses.
- * This class is thread-safe.
+ * <p>A Raft leader that runs an earlier release of Elastickv ignores the announcement that this node is closing. Even
+ * so, such a leader cannot transfer its leadership to a closing node, because it asks the target node before every
+ * transfer, and a closing node refuses. This class is thread-safe.
  */
 public final class Departure {
 

@@ -32,9 +32,11 @@ import org.jspecify.annotations.Nullable;
  * fence       shard i32 | expected epoch i64 | epoch i64
  * </pre>
  *
- * <p>Except for {@code ownership}, every response consists of a state byte and a text, like the response to
- * {@code change} in {@link ReplicaProtocol}. The {@code measure} request asks how many slots a merge can move in one
- * step. On success, the text of its response is the number of the last slot that can be included.
+ * <p>The response to every request except {@code ownership} consists of a status byte and a text, like the response to
+ * {@code change} in {@link ReplicaProtocol}.
+ *
+ * <p>A merge moves slots out of a shard in steps. The {@code measure} request asks how far the next step can reach from
+ * the given first slot. On success, the text of the response is the number of the last slot that fits into the step.
  */
 public final class OwnershipProtocol {
 

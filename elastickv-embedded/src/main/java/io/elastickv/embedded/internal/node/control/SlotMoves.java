@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps of a merge, which moves slots from a source shard to the target shard, which is its neighbor with
- * lower slots (ADR 0016). Each step runs on the leader of the shard that it concerns. Every step is idempotent, so
- * callers may retry. Thread-safe and non-blocking.
+ * Executes the steps that merge two neighboring shards (ADR 0016). A merge moves slots from the shard with the higher
+ * slot numbers (the source) to the shard with the lower ones (the target). Each step reads or changes one of the two
+ * shards, and runs on that shard's leader. Every step is idempotent, so callers may retry. Thread-safe and
+ * non-blocking.
  */
 public final class SlotMoves {
 
@@ -52,9 +53,10 @@ public final class SlotMoves {
     public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * The default size limits of a merge. A slot can be moved if it holds at most 64 MiB. Moving that much takes
-         * about two seconds, during which the slot is unavailable. If the heap is smaller than 768 MB, the limit is
-         * lower, because the heap has no room for 64 MiB of moving data.
+         * The default size limits of a merge. A merge can move a slot to another shard if the slot holds at most 64
+         * MiB. Moving that much takes about two seconds, during which the slot is unavailable. A heap smaller than 768
+         * MiB cannot spare that much memory for the move, so the limit is then a twelfth of the heap, but at least 16
+         * MiB.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -63,9 +65,9 @@ public final class SlotMoves {
                 CommandLimits.MAX_COMMAND_BYTES);
 
         /**
-         * Returns the size of the parts in which moved slots are sent if their data is too large for a single log
-         * entry. Sending parts lets other commands run in between. A part is half as large as the largest allowed
-         * command, which leaves room for the command's header fields.
+         * Returns the size of one part of the data that a merge moves to another shard. The data is divided into parts
+         * if it is too large for a single log entry. Other commands can run between the parts. A part is half as large
+         * as the largest allowed command, which leaves room for the command's header fields.
          */
         int partBytes() {
             return commandBytes / 2;
@@ -123,8 +125,10 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Cluster version 1 must send all slots of one merge step in a single log entry. Slots that fit now might
-            // not fit when they are moved, because log entries that are not applied yet may add large values to them.
+            // Merging is refused while the cluster still uses the formats of cluster version 1. In those formats, all
+            // slots that one merge step moves must fit into a single log entry, and measuring the slots now cannot
+            // guarantee that. Log entries that are not applied yet may add large values to the slots before they are
+            // moved.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -193,9 +197,10 @@ public final class SlotMoves {
     }
 
     /**
-     * Returns the callback for the command that gives slots away. If the command succeeded and the request names the
-     * target shard's leader, the callback first sends the slots' data to that leader. It then passes the command's
-     * result to {@code answer}, even if the data could not be sent.
+     * Returns the callback for the command with which a shard gives up slots to another shard (the target) during a
+     * merge. If the command succeeded and {@code request} names the target's leader, the callback first sends the
+     * slots' data to that leader. The callback always ends by passing the command's result to {@code answer}, even if
+     * the data could not be sent.
      */
     private Consumer<Answer> sending(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         return given -> {

@@ -41,15 +41,16 @@ import org.slf4j.LoggerFactory;
  * accept the new directory. The member then participates without its former replicas. Recreating those replicas empty
  * would be unsafe, because they would vote as if they still had their logs.
  *
- * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. Asking the
- * seeds does not always reveal this, because the members that know the node may all be later additions that are not in
- * its seed list. Those members keep trying to contact the node at its old address, so the node listens briefly before
- * it offers to form a new cluster. It makes no offer while any node reports that it knows this node from an existing
- * cluster.
+ * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. Asking its
+ * seeds (the configured initial members) does not always reveal this, because the members that know the node may all
+ * have joined later and not be seeds. Those members keep trying to contact the node at its old address, so the node
+ * waits briefly for such a contact before it offers to form a new cluster. The node makes no offer while another node
+ * reports it as a current or former member of an existing cluster.
  *
  * <p>If the initial members were started with conflicting settings, they log the conflict and wait instead of failing,
  * because one member's mistake must not stop the others. When the misconfigured member restarts with corrected
- * settings, its new hello replaces its earlier one and the cluster can form.
+ * settings, it sends the others a new hello (the message that describes its settings). The new hello replaces the
+ * earlier one, and the cluster can form.
  *
  * <p>Thread-safe. The outcome is reported once.
  */
@@ -58,9 +59,10 @@ final class Formation {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
     /**
-     * The number of calls to {@link #poll} during which this node does not yet offer to form a new cluster. If this
-     * node is already a member of a cluster, the wait lets the other members find it first. They try to contact this
-     * node at least every 300 ms. Within another 100 ms, the next poll asks them for their cluster.
+     * The number of calls to {@link #poll} that this node waits before it offers to form a new cluster. This node may
+     * have lost its data and still be a member of an existing cluster, and the wait gives it time to find that out. The
+     * other members try to contact this node at least every 300 ms. At most 100 ms after such a contact, this node's
+     * next poll asks the contacting member which cluster it belongs to.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -94,8 +96,9 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of the nodes, seeds or not, that report this node as a former or current member of their cluster.
-     * Either that cluster has removed this node, or it has recorded a different data directory for this node.
+     * The addresses of the nodes that report this node as a former or current member of their cluster. These nodes need
+     * not be in this node's seed list. The reported cluster has either removed this node, or has recorded it with a
+     * data directory other than the one that it uses now.
      */
     private final Set<String> remembering = new TreeSet<>();
 
@@ -192,9 +195,10 @@ final class Formation {
     }
 
     /**
-     * Returns the hello (this node's self-description) to send to an address. The true description is sent while this
-     * node offers to form a cluster. It is also sent to a receiver whose cluster already knows this node, so that the
-     * receiver can recognize this node's new data directory.
+     * Returns the hello (the message in which this node describes itself) to send to an address. The hello describes
+     * this node truthfully in two cases. The first is that this node currently offers to form a new cluster. The second
+     * is that the receiver's cluster knows this node as a current or former member, and needs the description to
+     * recognize this node's new data directory.
      *
      * <p>In all other cases, the hello claims that this node stores no data, which keeps the receiver from forming a
      * cluster with this node.
@@ -350,9 +354,9 @@ final class Formation {
     }
 
     /**
-     * Records that a seed belongs to a cluster that does not include this node. A single seed may itself be
-     * misconfigured, so this node gives up entering a cluster only once a majority of the seeds have reported such a
-     * cluster.
+     * Records that a seed (one of the configured initial members) already belongs to a cluster that does not include
+     * this node. A single such report may only mean that the seed is misconfigured. This node therefore keeps trying to
+     * form or join a cluster until a majority of the seeds have made such a report.
      */
     private void rejectedBy(PeerAddress seed, String why) {
         boolean most;

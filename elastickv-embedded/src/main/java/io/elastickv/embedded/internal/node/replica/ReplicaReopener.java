@@ -64,9 +64,10 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica can be reopened without replaying the log of the shard that it was split off from.
-     * That log is needed only by a split-off replica that has no checkpoint yet and is not about to replace its state
-     * with a snapshot from its leader.
+     * Returns whether the replica can be reopened without replaying another shard's log. This is always true for a
+     * shard that was not created by a split. A shard that was split off from a parent shard got its initial data from
+     * the parent. Its replica therefore needs the parent's log, unless the replica has a checkpoint (saved state) of
+     * its own or is about to replace its state with a snapshot from its leader.
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
         return !host.origin().isSplitOff()

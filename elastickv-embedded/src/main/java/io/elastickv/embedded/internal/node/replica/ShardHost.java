@@ -200,8 +200,8 @@ public final class ShardHost {
 
     /**
      * Starts the background cleanup after a split. A split leaves some storage shared by the two resulting shards, and
-     * the cleanup moves the key-value entries out of that storage. It runs whenever the replica has no log entries to
-     * apply. Must be called on the event loop.
+     * the cleanup moves the key-value entries out of that storage. The background cleanup runs whenever the replica has
+     * no log entries to apply. This method must be called on the event loop.
      */
     void startCleanup() {
         tidying = true;

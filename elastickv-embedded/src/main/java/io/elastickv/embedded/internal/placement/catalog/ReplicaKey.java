@@ -7,12 +7,12 @@ import java.util.regex.Pattern;
  *
  * <p>The {@link #text() text form} of a replica key is part of the replica's
  * {@link io.elastickv.embedded.internal.raft.MemberId}. For a replica that was created when the cluster was formed, the
- * text is the value of {@code directory}. For a replica that was added later, a dot and the value of {@code version}
- * follow.
+ * text is the value of {@code directory}. For a replica that was added later, the text is the value of
+ * {@code directory}, a dot and the value of {@code version}.
  *
- * <p>The version in the key makes it possible to tell that a replica will never be a member again. Each Raft
- * configuration has a version, and a leader adds a replica only while the current configuration's version is lower than
- * the version in the replica's key. Suppose that a committed configuration has reached or passed the key's version and
+ * <p>The {@code version} of a replica key shows when the replica can never be a member again. Raft configurations are
+ * numbered in increasing order, and a leader adds a replica only while the current configuration's number is lower than
+ * the replica's {@code version}. Suppose that a committed configuration has a number of at least {@code version} and
  * does not contain the replica. No leader can add the replica after that, so the replica is permanently removed.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica

@@ -16,9 +16,9 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * How long the planner prefers other nodes after a node has failed to take a replica. The unit is
-     * {@link PlanSettings.Cooldowns#failureMillis}, the wait before a failed operation is retried. The resulting time
-     * is long enough for the planner to try the other nodes.
+     * How long the planner prefers other nodes for new replicas after an attempt to place a replica on a node has
+     * failed. The value is a multiple of {@link PlanSettings.Cooldowns#failureMillis}, the wait before a failed
+     * operation is retried. This leaves the planner enough time to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 

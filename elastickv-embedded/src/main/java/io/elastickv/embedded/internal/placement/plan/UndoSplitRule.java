@@ -6,8 +6,11 @@ import java.util.Map;
 /**
  * Undoes splits that do not spread any load. If two adjacent shards have had the same leader and the same replica nodes
  * for a long time, they put their load on the same nodes as a single shard would. Two such shards are less efficient
- * than one, because each writes smaller batches. The rule therefore merges them, unless their leader's node is busy. On
- * a busy node, two shards have the advantage that they can run on two event loops.
+ * than one, because each of them replicates its share of the writes in smaller batches. This rule therefore merges
+ * them.
+ *
+ * <p>The rule does not merge shards whose leader's node is busy. On a busy node, two shards have the advantage that
+ * they can run on two threads (event loops).
  *
  * <p>The rule merges one pair of shards at a time. A merge moves the keys of one shard into the other, and those keys
  * are unavailable during the move. The shard whose keys move must therefore be small.
@@ -57,9 +60,9 @@ final class UndoSplitRule {
     }
 
     /**
-     * Returns whether the shard is a candidate for a merge. A candidate has been split or was created by a split, and
-     * still receives requests. It has had no split, leadership transfer, replica change or aborted operation for a long
-     * time. The node of its leader is not overloaded.
+     * Returns whether the shard is a candidate for a merge that undoes a split. A candidate is one of the two halves of
+     * an earlier split, and still receives requests. The split must be long past, as must the shard's latest leadership
+     * transfer, replica change and aborted placement operation. The node that leads the shard must not be overloaded.
      */
     private boolean isAtRest(int shard) {
         ShardState state = shards.state(shard);

@@ -7,7 +7,8 @@ package io.elastickv.embedded.internal.raft.core;
  * <p>The leader has two connections to a follower. Small append requests use the fast connection, and large requests
  * use the bulk connection. Each connection preserves order, but a message on one connection can overtake a message on
  * the other. A follower rejects a request that arrives before its predecessors, and the leader would then resend all
- * entries in flight. The leader therefore changes to the other connection only after all earlier requests have arrived.
+ * entries in flight. To avoid this, the leader sends a request on one connection only after all earlier requests on the
+ * other connection have arrived.
  */
 final class AppendWindow {
 
@@ -38,8 +39,8 @@ final class AppendWindow {
 
     /**
      * Whether the leader is waiting for a backlog on the bulk connection (the connection for large messages) to clear.
-     * A backlog is assumed after the send queue was full, or while the connection may hold obsolete requests that the
-     * follower will reject.
+     * The leader assumes a backlog in two cases: the send queue was full, or the connection may still hold earlier
+     * append requests that the follower will reject.
      *
      * <p>In this state, the leader sends one append request at a time, always on the bulk connection. The connection
      * preserves order, so the arrival of that request proves that the backlog is gone.
@@ -119,9 +120,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // If this request is large, stop sending until the earlier small requests have arrived. If this request is
-            // small, keep trying: with further entries it may become large, and can then follow the earlier large
-            // requests on the bulk connection without waiting.
+            // This request must wait, because earlier requests are still in flight on the other connection. If it is
+            // large, stop sending until the earlier small requests have arrived. If it is small, keep trying to send
+            // it: further entries may make it large, and it can then follow the earlier large requests on their
+            // connection (the bulk connection) without waiting.
             draining = viaBulk;
             return false;
         }

@@ -75,9 +75,9 @@ final class CoreState {
     }
 
     /**
-     * Returns whether, before its restart, this member may have promised a leader not to vote for other candidates, in
-     * support of a leader lease. That is possible if leader leases are enabled, the member's stored term is above 0,
-     * and the member has not always been the group's only member.
+     * Returns whether this member may have granted a leader lease before its restart, that is, promised a leader not to
+     * vote for other candidates. That is possible if leader leases are enabled, the member's stored term is above 0,
+     * and the group has or once had another member.
      */
     boolean mayHavePromised() {
         Configuration latest = configurations.latest();
@@ -181,10 +181,10 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>The entries may be missing because an operator accepted data loss and the group continued without them. This
-     * method returns a {@link HistoryReplacedException} in two cases: this member may have lost the tail of its own
-     * log, or an operator has accepted data loss on this member. That exception permits replacing this member's data
-     * with the leader's data.
+     * <p>The leader may lack committed entries because an operator accepted data loss and the group continued without
+     * those entries. This method returns a {@link HistoryReplacedException} in two cases: this member may have lost the
+     * tail of its own log, or an operator has accepted data loss on this member. That exception permits replacing this
+     * member's data with the leader's data.
      *
      * <p>In all other cases the cause may be a serious fault. This method then returns a plain
      * {@link IllegalStateException}, and no data may be discarded.

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  * I/O. In logical order, the host writes the term and vote ({@link #persist()}) and then the new entries
  * ({@link #appends()}) to the log, sends the {@link #messages()}, applies the committed entries, and answers reads.
  *
- * <p>The core owns this object and its lists, and alternates between two instances. An instance stays valid during the
- * next call to {@link RaftCore#takeEffects()} and becomes invalid with the call after that. The core's caller may
- * therefore pass new events to the core while it is still executing these actions. The messages themselves are
- * immutable and may be retained.
+ * <p>The core owns this object and its lists. It has two {@code Effects} instances, which
+ * {@link RaftCore#takeEffects()} returns in turn. A returned instance stays valid during the next call to that method
+ * and becomes invalid with the call after that. The core's caller may therefore pass new events to the core while the
+ * caller is still executing the actions in this instance. The Raft messages in the lists are immutable and may be
+ * retained for longer.
  */
 public final class Effects {
 

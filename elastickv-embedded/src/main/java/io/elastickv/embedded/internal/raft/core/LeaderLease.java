@@ -6,10 +6,12 @@ package io.elastickv.embedded.internal.raft.core;
  * ReadIndex round.
  *
  * <p>Each append request asks the follower to promise, for a given duration, not to elect another member. The request
- * carries its send time according to the leader's clock, and the follower's next response echoes that time if it gives
- * the promise (see {@link LeasePromise}). The follower starts measuring the duration only after the request has
- * arrived. The leader measures from the send time, so its lease cannot outlast the promise. The leader uses only 90 %
- * of the duration, because clock rates differ.
+ * carries its send time according to the leader's clock. A follower that gives the promise echoes that time in its next
+ * response (see {@link LeasePromise}).
+ *
+ * <p>The leader measures its lease from the time at which it sent the request. The follower measures its promise from a
+ * later time, after the request has arrived, so the lease cannot outlast the promise. The leader uses only 90 % of the
+ * duration, because clock rates differ.
  *
  * <p>A leader releases its lease before it transfers the leadership, because a transfer lets the voters elect the
  * successor despite their promises. The leader does not acquire another lease in the same term, even if the transfer

@@ -10,29 +10,34 @@ import org.jspecify.annotations.Nullable;
  * member must not vote until it has recovered, because its vote could elect a candidate that lacks those entries too.
  *
  * <p>To recover lost entries, the member asks the leader for the leader's last index. The request carries a unique
- * number, so the response is known to date from after the loss. The member has recovered once its log matches the
- * leader's log and is durable up to that index. If the leader changes, the member repeats the request. The member never
- * loses its stored term and vote, so the acknowledgements that it sends during the recovery are valid.
+ * number that the response repeats, so the member cannot mistake a response from before the loss for the current one.
+ * If the leader changes, the member asks the new leader. The member has recovered once its log matches the leader's log
+ * and is durable up to the reported index.
+ *
+ * <p>The member already acknowledges entries while it recovers. That is safe because a log loss never affects the
+ * member's stored term and vote.
  *
  * <p>Catching up to the leader's last index restores every lost entry that matters. An entry that the member
  * acknowledged to the current leader is in that leader's log. An entry that the member acknowledged to an earlier
  * leader is either in the current leader's log too, or it will never be committed.
  *
- * <p>If so many members have lost the tails of their logs that no leader can be elected, their operators may accept
- * data loss. The members then vote despite the loss, and each vote reports the terms whose entries may be lost (see
- * {@link Ballot}). The group continues from the log of the elected member. If another member has entries that conflict
- * with that log, those entries are treated as if they had never been committed. This holds even for entries that are
- * already part of that member's checkpoint, which may be ahead of its log.
+ * <p>If so many members have lost the tails of their logs that no leader can be elected, an operator may accept data
+ * loss on those members. They then vote without having recovered, and each vote reports the highest term from which the
+ * voter may have lost entries (see {@link Ballot}).
  *
- * <p>Because an operator may have accepted data loss, a member never assumes that its committed entries match those of
- * the leader. It serves reads and acknowledges entries only as far as it has verified the match (see {@link Follower}).
- * If the member cannot verify the match from the leader's messages, it tells the leader to discard the member's earlier
- * acknowledgements (a {@link MemoryLost} request). The leader then searches backward from the end of its log for an
- * entry that both logs contain.
+ * <p>After such an election, the group continues from the new leader's log. If another member has entries that conflict
+ * with that log, those entries are treated as if they had never been committed. This holds even for entries that are
+ * already part of the other member's checkpoint (its saved state), which may include entries that its log has lost.
+ *
+ * <p>If an operator has let the group continue after a data loss, even a member's committed entries may differ from the
+ * leader's. A member therefore serves reads and acknowledges entries only up to the index at which its log is known to
+ * match the leader's log (see {@link Follower}). If the member cannot verify the match from the leader's messages, it
+ * tells the leader to discard the member's earlier acknowledgements (a {@link MemoryLost} request). The leader then
+ * searches backward from the end of its log for an entry that both logs contain.
  *
  * <p>The member's Raft core stops if the member's log has no entry in common with the leader's log, or if the member
- * has committed an entry that differs from the leader's. If the member may have lost the tail of its log, or its
- * operator has accepted data loss, the member then discards its data and receives the leader's state (see
+ * has committed an entry that differs from the leader's. After such a stop, the member may discard its data and fetch
+ * the leader's state, but only if it may have lost the tail of its log or an operator has accepted data loss on it (see
  * {@link CoreState#contradicted}).
  */
 final class LogLossRecovery {
@@ -41,9 +46,10 @@ final class LogLossRecovery {
      * The number of election timeouts for which this member waits to find an entry that its log has in common with a
      * new leader's log. If none is found in that time, the member's Raft core stops.
      *
-     * <p>The member waits for two reasons. First, the leader needs time to search backward from the end of its log for
-     * a matching entry. Second, the leader may already have been deposed, and this member may hold a snapshot from a
-     * later leader. A deposed leader takes up to one election timeout to step down.
+     * <p>A member waits before it concludes that its log has no entry in common with the leader's log, for two reasons.
+     * First, the leader needs time to search backward from the end of its log for a matching entry. Second, the leader
+     * may have been deposed without knowing it, and the logs may differ only because this member holds a snapshot from
+     * a later leader. A deposed leader takes up to one election timeout to step down.
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
 
