@@ -40,8 +40,8 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * lose no data even if this node's replicas were the only ones to survive.
      *
      * <p>The failure of another node does not by itself make this node unready, so this method is suitable for a
-     * readiness probe. If a node checks itself while a shard has no leader to ask, the node reuses its previous result
-     * for that shard.
+     * readiness probe. A node checks its own readiness by asking each shard's leader. While a shard has no leader, the
+     * node reuses its previous result for that shard.
      *
      * <p>A node that checks itself also reports that it is not ready in two cases in which all its requests would fail.
      * In the first case, the node has stopped serving because of a failure. In the second case, the node is cut off: it

@@ -89,9 +89,9 @@ final class BackupContents {
     }
 
     /**
-     * Returns a time, in milliseconds since 1970, from which the fencing tokens of locks can safely be derived after a
-     * restore. A token that is derived from this time or a later time is larger than every token that was issued before
-     * the backup.
+     * Returns a time, in milliseconds since 1970, that keeps the fencing tokens of locks increasing after a restore.
+     * Fencing tokens are derived from a time. A token that is derived from the returned time or a later one is larger
+     * than every token that was issued before the backup.
      */
     long millisAboveTokens() {
         return millisAboveTokens;

@@ -47,7 +47,7 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     /**
      * Returns whether all members are known to run a release that supports locks. The result is false while any member
      * runs the first release (commit 4d3ea7a), which has no locks. It is also false for a moment after a new cluster
-     * has formed, until the cluster version is determined.
+     * has formed, until the cluster has determined which features all its members support (the cluster version).
      */
     private boolean hasLocks() {
         return version.isAtLeast(ClusterVersion.SECOND);

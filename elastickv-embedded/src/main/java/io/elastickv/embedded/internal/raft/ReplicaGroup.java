@@ -457,8 +457,8 @@ public final class ReplicaGroup implements EventLoop.Ticker {
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
                 // Install the snapshot only after the log writes that the core requested earlier have been added to the
-                // batch. This way, those writes precede the snapshot's record in the log, in the order in which the
-                // core handled them.
+                // batch. Installing adds a record of the snapshot to the log, and that record must follow those writes,
+                // so that the log has the same order of events as the Raft core.
                 install(incoming, batch);
                 carryOutAll(batch);
             }

@@ -54,8 +54,8 @@ public final class PeerCertificates {
 
     /**
      * Returns whether the peer's certificate has the same subject, DNS names and IP addresses as this node's
-     * certificate. That is the case if the whole cluster shares one certificate, even if one of the two nodes has a
-     * renewed copy.
+     * certificate. This recognizes a certificate that all nodes of the cluster share, even if only one of the two nodes
+     * has received its renewed version.
      */
     private static boolean hasSameNames(X509Certificate peer, @Nullable X509Certificate own) throws IOException {
         return own != null

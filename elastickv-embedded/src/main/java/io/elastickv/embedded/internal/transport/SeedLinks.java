@@ -193,9 +193,9 @@ final class SeedLinks {
             IpAddress ip = ipOf(address);
             now = new Place(before.node, ip);
             if (ip != null && !ip.equals(before.ip) && places.replace(address, before, now)) {
-                // Two changes are routine and logged at DEBUG. One is a new IP address of a seed, whose host name may
-                // be a service name that resolves to a different node each time. The other is the first IP address of a
-                // newly added node.
+                // Log two routine changes at DEBUG and all others at INFO. First, a seed's IP address may change,
+                // because its host name may be a service name that resolves to a different node each time. Second, the
+                // host name of a newly added node may resolve for the first time.
                 log.atLevel((before.node == null) == (before.ip == null) ? Level.INFO : Level.DEBUG)
                         .log("{}: {} now resolves to {}", context.nodeName(), address, ip);
                 follow(before, ip);

@@ -48,9 +48,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a replacement for this page reader that discards the keys already listed for {@code firstSlot} and
-         * all higher slots, and scans those slots again. The replacement therefore also finds keys that were created in
-         * those slots between the earlier scan and this call.
+         * Returns a page reader to use instead of this one. The new reader discards the keys that were listed in
+         * advance for {@code firstSlot} and all higher slots, and scans those slots again. It therefore also finds keys
+         * that were created in those slots between the earlier scan and this call.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          */
@@ -68,8 +68,9 @@ public record EntryPage(
     }
 
     /**
-     * Reads the values of keys that a scan has already listed. The sizes of the values are not known in advance. The
-     * number of keys per page therefore grows while the pages stay small, and drops to one after a failed read.
+     * Reads the values of keys that a scan has already listed. The sizes of the values are not known in advance, so the
+     * first page reads only one key. Later pages read more keys as long as the values that come back are small. After a
+     * failed read, the next page again reads only one key.
      *
      * @param keys at least one key, in scan order
      * @param count the number of keys to read for the next page
@@ -120,9 +121,9 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot after {@code slot} at which a scan is certain to see a fresh list of keys. That is the
-     * first slot of the next storage bucket, where a bucket is a fixed range of slots that are stored together. Within
-     * a bucket, a replica may answer a scan from a key list that it created for an earlier page.
+     * Returns the first slot after {@code slot} at which a scan is certain to list the keys anew. Slots are stored in
+     * fixed ranges called buckets. While a scan stays within one bucket, a replica may reuse the key list that it
+     * created for an earlier page. The result is therefore the first slot of the next bucket.
      */
     static int nextRelistableSlot(int slot) {
         int bucketSlots = StorageOptions.DEFAULTS.slotsPerBucket();

@@ -280,10 +280,10 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     // ---- serving snapshots
 
     /**
-     * Selects a checkpoint for another node to fetch, and protects the checkpoint from deletion. The checkpoint must
-     * include at least the log entry {@code leastIndex}. {@code haveIndex} identifies the checkpoint that the other
-     * node has already partly fetched, which is preferred. Otherwise the newest checkpoint is used. Returns null if no
-     * checkpoint is recent enough.
+     * Selects a checkpoint for another node to fetch, and protects it from deletion. Only checkpoints that include the
+     * log entry {@code leastIndex} qualify. Among those, this method prefers the checkpoint at index {@code haveIndex},
+     * which the other node has already partly fetched. If that one is not available, it selects the newest. Returns
+     * null if no checkpoint qualifies.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {

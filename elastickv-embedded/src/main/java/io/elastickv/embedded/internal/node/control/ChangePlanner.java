@@ -170,9 +170,10 @@ final class ChangePlanner {
     }
 
     /**
-     * Returns requests to create replicas that a split should have created, but whose members do not respond although
-     * their nodes are reachable. A node lacks such a replica if it skipped the parent shard's split entry by installing
-     * a later snapshot. Only the node itself knows whether its replica is really missing.
+     * Returns requests to create the replicas that may be missing since this shard was split off from its parent. A
+     * replica may be missing if the leader has not heard from it although its node is reachable. This happens if the
+     * node skipped the split in the parent's log by installing a later snapshot. Only the node itself knows whether its
+     * replica is really missing.
      *
      * @param first the shard's configuration at the time of the split
      */

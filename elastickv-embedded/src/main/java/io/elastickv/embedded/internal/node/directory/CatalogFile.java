@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * peer. The file is only a cache. If it is missing or damaged, the node starts from the cluster's initial layout and
  * receives the later changes from its peers.
  *
- * <p>The file {@code catalog} has format 1. It consists of the line {@code elastickv-catalog 1}, a {@code cluster=}
- * line with the cluster ID, a {@code state=} line with the Base64 encoding of a {@link CatalogDelta} from the empty
- * state, and the checksum of {@link CheckedText}.
+ * <p>The file is named {@code catalog}. Its first line, {@code elastickv-catalog 1}, gives the format version. A
+ * {@code cluster=} line holds the cluster ID. A {@code state=} line holds the whole catalog in Base64, as a
+ * {@link CatalogDelta} that is applied to an empty catalog. The last line is a checksum (see {@link CheckedText}).
  */
 public final class CatalogFile {
 

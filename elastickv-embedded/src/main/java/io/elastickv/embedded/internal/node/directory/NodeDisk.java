@@ -71,9 +71,9 @@ public record NodeDisk(
     }
 
     /**
-     * Rejects a loopback address for this node if the rest of the cluster does not use loopback. That is the case if
-     * the cluster has several members and none of the known member, seed or join addresses is a loopback address.
-     * Loopback is the default, so the user has probably forgotten to set this node's address.
+     * Rejects a loopback address for this node if the cluster has several members and no other known address is a
+     * loopback address. The known addresses are the members' stored addresses and the configured seed and join
+     * addresses. Loopback is the default, so the user has probably forgotten to set this node's address.
      */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(

@@ -111,9 +111,9 @@ public final class ClusterEntry {
      * given addresses, searches for a cluster by discovery, or founds a cluster alone. It can also form a cluster
      * together with the seeds, which are the configured initial members.
      *
-     * <p>If the node is configured to found a cluster alone, this method blocks until the cluster exists, or until the
-     * node learns that it already belongs to another cluster. {@code entered} and {@code refused} are called on the
-     * control thread.
+     * <p>If the node is configured to found a cluster alone, this method blocks until the new cluster exists. It stops
+     * waiting early if the node finds an existing cluster of which it is or was a member. The callbacks {@code entered}
+     * and {@code refused} run on the node's control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         if (!contacts.join().isEmpty()) {
@@ -144,9 +144,9 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the addresses at which to search for a cluster. If another node is contacting this node from an address
-     * that is neither discovered nor configured as a seed, the result is marked as incomplete. The discovered addresses
-     * may be out of date, and the other node may belong to a cluster of which this node is already a member.
+     * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses. If a
+     * node at any other address is contacting this node, the result is marked as incomplete. Such a contact suggests
+     * that discovery is out of date and may have missed a cluster of which this node is already a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -300,9 +300,9 @@ public final class ClusterEntry {
      * Returns a function that supplies peer addresses to a node that is already a member. If the configuration has a
      * discovery function, returns that function.
      *
-     * <p>Otherwise, the returned function supplies those configured seed and join addresses at which {@code known}
-     * lists no member, because a member may have moved there or may have several addresses. If there are no such
-     * addresses, this method returns null.
+     * <p>Without a discovery function, the returned function supplies the configured seed and join addresses, except
+     * those of the members in {@code known}. The remaining addresses are worth trying, because a member may have moved
+     * to one of them or may have several addresses. If no address remains, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

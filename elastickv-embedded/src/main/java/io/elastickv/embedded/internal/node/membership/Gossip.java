@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Exchanges status messages between nodes. A status contains the node's attributes, the identities of data directories,
  * and the leaders and members of shards. Nodes without a replica of a shard need this information for routing. The
- * routing information is only a hint, because the node that receives a request decides from its own state. Thread-safe.
+ * routing information is only a hint, because the node that receives a request checks its own state to decide whether
+ * it can serve the request. Thread-safe.
  */
 public final class Gossip {
 

@@ -258,9 +258,9 @@ public final class LostMajorities {
      * synced to disk. {@code lost} is the number of voters that are gone, and {@code forgetful} is the number of
      * remaining voters that may have lost such entries.
      *
-     * <p>If some voters are gone and others may have lost entries, the group may be unable to elect a leader even
-     * though the operator accepts the loss. The missing entries may exist on the voters that are gone, so the remaining
-     * voters would wait for those voters forever.
+     * <p>Even if a majority of the voters remains, the group may be unable to elect a leader. This happens if the
+     * voters that lost no entries form a majority only together with voters that are gone. The remaining voters would
+     * then wait forever for those that are gone, because those may still have the missing entries.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;

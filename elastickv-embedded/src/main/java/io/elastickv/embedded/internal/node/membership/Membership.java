@@ -222,9 +222,10 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns whether this node is cut off: it can reach none of the nodes that formed the cluster, and no shard has a
-     * reachable majority of replicas. All requests through this node then fail. One possible cause is that the nodes
-     * that formed the cluster have abandoned it and could not notify this node.
+     * Returns whether this node is cut off: it can reach none of the cluster's initial members, and no shard has a
+     * reachable majority of replicas. All requests through this node then fail. One possible cause is that the initial
+     * members founded the cluster by mistake and have left it (see {@link Abandonment}), but could not notify this
+     * node.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();

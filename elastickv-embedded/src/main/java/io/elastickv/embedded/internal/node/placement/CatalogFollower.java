@@ -216,9 +216,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // This node was removed if it is in the member list that it had saved on disk, but not in the new list. The
-        // catalog revision that it received before is not enough: after a restart, even the first revision that the
-        // node receives may already lack the node.
+        // This node was removed if it is in the member list that it had saved on disk, but not in the new list.
+        // Comparing the new list with the previously received catalog could miss the removal: after a restart, even the
+        // first catalog that this node receives may no longer list it.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

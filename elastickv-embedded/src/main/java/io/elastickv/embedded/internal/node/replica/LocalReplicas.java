@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * is removed together with its data.
  *
  * <p>A list in the data directory determines which replicas this node has. A replica is added to the list before it is
- * created, and is removed from the list before its data is deleted. If the deletion is interrupted, the next startup
- * completes it. A listed replica has therefore never had its data deleted, so no replica starts empty under an identity
- * that may already have voted or acknowledged entries.
+ * created, and is removed from the list before its data is deleted. This order ensures that a listed replica has never
+ * had its data deleted. Otherwise, a replica that has already voted or acknowledged entries could restart empty under
+ * the same identity. If a deletion is interrupted, the next startup completes it.
  *
  * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
  * that thread starts.
@@ -45,8 +45,8 @@ public final class LocalReplicas {
 
     /**
      * How long a new replica may wait to be added to its group before it is considered abandoned. A leader normally
-     * adds a replica immediately after the replica was created. If that fails, the leader asks this node for the
-     * replica again.
+     * adds a replica immediately after the replica was created. If adding it fails, the leader repeats its request that
+     * this node create the replica.
      */
     private static final long FORGOTTEN_NANOS = 10_000_000_000L;
 
@@ -108,9 +108,10 @@ public final class LocalReplicas {
     }
 
     /**
-     * Recovers the replicas in the data directory, but does not start them. If the directory is new to the cluster,
-     * this method first stores the list of replicas that {@code layout} assigns to this node. The caller must then
-     * store {@code layout} itself. Blocks until the states of all replicas have been read.
+     * Recovers the replicas in the data directory, but does not start them. If the directory has not been part of the
+     * cluster before, this method first stores the list of replicas that the cluster's {@code layout} assigns to this
+     * node. In that case, the caller must store {@code layout} afterwards. Blocks until the states of all replicas have
+     * been read.
      *
      * @param known whether the directory already contained the layout, which means that it has been part of the cluster
      *     before
@@ -122,9 +123,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // Replaying a split from a shard's log may have created a child replica that is not yet in the replica list
-            // on disk. Only the parent shard's log records that this child exists, and that log may be truncated once
-            // the child is reported to have a checkpoint. The list must therefore be saved before any such report.
+            // Replaying a split from a parent shard's log may have created a replica of the new (child) shard that is
+            // not yet in the replica list on disk. Only the parent's log then records that the child exists. That log
+            // may be truncated once the parent is told that the child has a checkpoint, so save the list first.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -249,9 +250,10 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is in this node's replica list but never received its initial state. That state comes from a
-            // split of the parent shard, and the parent's local replica skipped the split by installing a snapshot. The
-            // listed replica has never voted or acknowledged an entry, so it can start empty and keep its member ID.
+            // The replica is in this node's replica list but never received its initial state. It should have received
+            // that state when the local replica of its parent shard applied the split, but the parent skipped the split
+            // by installing a later snapshot. The replica has never voted or acknowledged an entry, so it can start
+            // empty and keep its member ID.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
@@ -427,8 +429,8 @@ public final class LocalReplicas {
 
     /**
      * Returns whether a replica was created at a leader's request but never added to the group, for example because
-     * this node's reply arrived too late. Such a replica has written nothing and knows no leader. {@code host} is null
-     * if the replica could not be created but is still in the replica list.
+     * this node's reply reached the leader too late. Such a replica has written nothing and knows no leader.
+     * {@code host} is null if the replica could not be created but is still in this node's list of replicas on disk.
      */
     private boolean isForgotten(@Nullable ShardHost host, int shard, Configuration committed, ReplicaKey key) {
         return key.version() > committed.version()

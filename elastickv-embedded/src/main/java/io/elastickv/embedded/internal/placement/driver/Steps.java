@@ -52,9 +52,9 @@ public interface Steps {
     }
 
     /**
-     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. That is the case if the
-     * shard reports a new epoch (version of the slot ownership) but still owns all its slots. Returns the shard's
-     * catalog record with the new epoch in that case, and null otherwise.
+     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. The step is cancelled if
+     * the shard still owns all its slots, but reports another epoch (version of the slot ownership) than its catalog
+     * record has. In that case, returns a copy of the record with the reported epoch. Otherwise returns null.
      */
     static @Nullable CatalogShard fenced(CatalogShard shard, Ownership owned) {
         return owned.epoch() != shard.epoch() && owned.owns(shard.slots())
@@ -63,9 +63,9 @@ public interface Steps {
     }
 
     /**
-     * Returns the reason to record when a step finds that its split or merge has already been cancelled on the shard
-     * (see {@link #fence}). Either an earlier driver aborted the operation, or this driver aborted it and received no
-     * confirmation in time.
+     * Returns the reason to record for a split or merge that turns out to be cancelled on the shard already (see
+     * {@link #fence}). There are two possible causes. A previous placement driver may have cancelled it, or the current
+     * driver may have cancelled it without receiving the shard's confirmation in time.
      */
     static String whyFenced(CatalogOperation operation) {
         String note = operation.at().note();

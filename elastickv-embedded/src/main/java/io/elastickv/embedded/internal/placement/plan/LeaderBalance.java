@@ -11,10 +11,11 @@ import java.util.List;
  *
  * <ol>
  *   <li>Nodes whose total load is too high transfer leaderships to less loaded nodes.
- *   <li>Each leadership returns to the shard's preferred node, which is the target of the shard's latest transfer.
- *   <li>The load that the nodes carry as leaders, averaged over the long term, is balanced. This stage tolerates a
- *       smaller deviation from the mean than the first stage, and its transfers must keep the nodes' total loads
- *       balanced.
+ *   <li>Each shard's leadership returns to the node to which it was last transferred (the preferred node), if an
+ *       election has moved it elsewhere.
+ *   <li>Further transfers even out the part of each node's load that comes from leading shards, measured as a long-term
+ *       average. This stage reacts to smaller imbalances than the first stage, but must not unbalance the nodes' total
+ *       loads.
  * </ol>
  *
  * <p>In an idle cluster, the third stage balances the number of shards that each node leads instead of the load.
@@ -22,17 +23,19 @@ import java.util.List;
  * <p>If the cluster has load but no node needs to be relieved of it (see {@link Shortage}), the third stage only gives
  * leaderships to nodes that lead far fewer slots than average, such as new nodes.
  *
- * <p>A transfer is planned only if it clearly lowers the higher load of the two nodes involved. Every transfer
- * therefore lowers the sum of the squared loads, so transfers cannot form a cycle while the load is constant.
+ * <p>A leadership transfer is planned only if both nodes involved end up with clearly less load than the busier one had
+ * before. Every transfer therefore lowers the sum of the squares of the nodes' loads. Because this sum only falls while
+ * the shards' loads are constant, leaderships cannot move in a cycle.
  */
 final class LeaderBalance {
 
     private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
-     * The minimum amount by which a leadership transfer must lower the busier node's load, as a fraction of the load
-     * that the transfer moves. With few shards, no assignment of leaders brings all nodes close enough to the mean, so
-     * the planner keeps looking for transfers. Without this minimum, measurement noise would then cause transfers that
-     * barely improve the balance.
+     * The minimum gain of a leadership transfer, as a fraction of the load that the transfer moves. The gain is how
+     * much the higher of the two nodes' loads falls.
+     *
+     * <p>With few shards, a good balance may be impossible, so the planner never stops looking for transfers. Without
+     * this minimum, measurement noise would then cause transfers that barely improve the balance.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -150,9 +153,10 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns whether the node's short-term load as a leader is above the mean (if {@code high}) or below the mean
-     * (otherwise). This check is needed because the load of leaders is balanced by its long-term average, which may be
-     * out of date. Always returns true if {@code measure} is not {@code LEADING_LOAD}.
+     * Returns whether the node's recent load from leading shards is above the mean of all nodes (if {@code high} is
+     * true) or below it (if false). The planner chooses transfers by the long-term average of this load, which may be
+     * out of date, so the recent load must confirm the imbalance. Always returns true if the kind of {@code measure} is
+     * not {@code LEADING_LOAD}.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
@@ -217,9 +221,9 @@ final class LeaderBalance {
      * to be worthwhile. This minimum is a quarter of the mean contribution of the shards that the node leads.
      * Transferring a shard that contributes less would reroute clients without noticeably changing the load.
      *
-     * <p>If {@code measure} is the total load, the result is also at least a quarter of the node's mean load per
-     * replica. This keeps a node that is busy as the follower of a hot shard from transferring the idle shards that it
-     * leads.
+     * <p>If {@code measure} is the total load, the result is also at least a quarter of the node's load divided by its
+     * number of replicas. This matters for a node that is busy as the follower of a hot shard but leads only idle
+     * shards. Transferring the leadership of those shards would not relieve it.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;

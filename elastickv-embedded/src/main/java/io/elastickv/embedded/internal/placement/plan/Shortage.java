@@ -6,9 +6,10 @@ package io.elastickv.embedded.internal.placement.plan;
  * therefore pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share
  * of the operations does not show how much CPU capacity the node has left.
  *
- * <p>Normally, a shard is split for load only if its node is short of CPU capacity. While any node is short of
- * capacity, however, whole shards may also move between the other nodes, to make room. For example, the rule that
- * spreads replicas across zones may allow a shard to move only to nodes that are already busy.
+ * <p>Normally, a shard is split to spread load only if its leader's node is short of CPU capacity. Moving whole shards
+ * is less restricted: while any node is short of capacity, shards may also move between the other nodes, to make room
+ * for that node's shards. This helps, for example, if a shard must keep its replicas in different zones and the only
+ * nodes that it may move to are already busy.
  *
  * <p>If a node's load report does not include its CPU utilization, the node counts both as short of capacity and as
  * having spare capacity, so that only its share of the load matters.
@@ -48,10 +49,12 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // Decide whether this node's load is a reason to move load. A node that is short of capacity must carry
-            // more than the mean load. Otherwise, its shortage has another cause, which moving load would not fix. For
-            // a node that does not report its CPU utilization, it is enough that its load is not far below the mean,
-            // because the planner evens out even small differences in the load that such nodes carry as leaders.
+            // Decide whether this node's load is a reason to move load. A node that is short of CPU capacity counts
+            // only if it carries more than the mean load. If it carries less, its shortage has another cause, which
+            // moving load would not fix.
+            //
+            // A node that does not report its CPU utilization counts unless its load is far below the mean. For such
+            // nodes, the planner evens out even small differences in the load that comes from leading shards.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
@@ -59,8 +62,9 @@ final class Shortage {
 
     /**
      * Returns whether each shard's load is roughly proportional to its number of slots. The result is false if a
-     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or exceeds one node's fair
-     * share. Both the short-term and the long-term average of the load are checked.
+     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or exceeds {@code 1 /
+     * activeCount}, which is one node's fair share. Both the short-term and the long-term average of the load are
+     * checked.
      */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
         double slots = 0;

@@ -20,15 +20,15 @@ final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * The threshold at which transferring a whole shard's leadership makes a split unnecessary. To even out two nodes,
-     * half of the difference between their loads has to move. If the load to move is at least this fraction of the load
-     * of leading a shard, {@link LeaderBalance} can transfer that shard's leadership instead.
+     * Decides whether two nodes are evened out by a leadership transfer or by a split. To even them out, half of the
+     * difference between their loads has to move. If that amount is at least this constant times the load of leading
+     * one shard, no split is needed: {@link LeaderBalance} can transfer the leadership of that whole shard instead.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * The minimum fraction of the total load that must come from leading shards. Below this fraction, no shard is split
-     * to even out the leaders' load between nodes. The leaders' fraction can be almost zero when the reads of a hot key
-     * are spread over all replicas.
+     * The minimum fraction of the cluster's load that must be work that only shard leaders do. Below this fraction,
+     * evening out that work between nodes is not worth a split. The fraction can be almost zero if most of the load
+     * consists of reads of a hot key that all replicas serve.
      */
     private static final double LEAST_LED = 0.25;
 
@@ -125,9 +125,10 @@ final class SplitRule {
      * case that applies determines the result:
      *
      * <ol>
-     *   <li>False if the node of another replica has the capacity to lead the whole shard.
-     *   <li>True if the node of another replica has the capacity to lead half of the shard.
-     *   <li>False if the replica on {@code node} can move to another node.
+     *   <li>False if a follower's node has the capacity to lead the whole shard, because a leadership transfer would
+     *       help.
+     *   <li>True if a follower's node has the capacity to lead half of the shard, as it could after a split.
+     *   <li>False if the whole replica can move from {@code node} to another node, which would also help.
      *   <li>True otherwise.
      * </ol>
      */
@@ -307,8 +308,9 @@ final class SplitRule {
 
     /**
      * Returns the node that should lead the new shard after a split, or {@link NodeTable#UNKNOWN} if no node qualifies.
-     * The method chooses the least loaded node that has a follower of the original shard. With the new shard's load
-     * added, that node must not carry more than the original leader's node does now.
+     * The method chooses the least loaded node that has a follower of the original shard. A node qualifies only if its
+     * load plus the load of leading the new shard is at most the current load of the node that leads the original
+     * shard.
      */
     private int chooseChildLeader(int shard, double part, boolean forLoad) {
         int leader = shards.leader[shard];

@@ -322,10 +322,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer the ReadIndex requests of followers that form a majority together with this leader, so that no other
-        // member has to be asked. Each response carries the wall-clock time that decides whether a key has expired, and
-        // that time must be read after the request has arrived. The requests are therefore answered here and not on
-        // arrival.
+        // If a follower and this leader together are a majority, the follower's ReadIndex request needs no confirmation
+        // from other members. Answer those requests now. Each response carries the wall-clock time that decides whether
+        // a key has expired, and that time must be read after the request has arrived. When the request arrived,
+        // s.wallMillis could still hold an earlier reading, so it was not answered then.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // A change to the set of voters may have completed the majority for the current ReadIndex round.
         confirmRound();
