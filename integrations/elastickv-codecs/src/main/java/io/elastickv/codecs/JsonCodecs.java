@@ -20,11 +20,12 @@ import io.elastickv.api.Codecs;
  * }</pre>
  *
  * <p>After encoding a value, a codec decodes it again as a check. The codec throws {@link IllegalArgumentException} if
- * decoding fails or the decoded value differs from the original. A custom mapper may change values on purpose, so a
- * codec with such a mapper checks only that the decoded objects have the same classes as the originals.
+ * decoding fails or the decoded value differs from the original. If you supply your own Jackson mapper, that mapper may
+ * change values on purpose, so the codec checks only that the decoded objects have the same classes as the originals.
  *
- * <p>If the codec encodes the keys of a new map, wrap it in {@link Codecs#withoutHashTag}. Otherwise, braces in the
- * JSON act as a hash tag, so only the text between them determines a key's slot.
+ * <p>To use a JSON codec for the keys of a map, wrap it in {@link Codecs#withoutHashTag}. Without the wrapper, only the
+ * text between a pair of braces in the JSON (a hash tag, as in Redis) determines the slot in which a key is stored. Add
+ * the wrapper only for a new map, because a wrapped codec does not find keys that were written without it.
  */
 public final class JsonCodecs {
     private static final JsonClasses DEFAULT = new JsonClasses(mapperBuilder().build(), true);

@@ -114,9 +114,9 @@ final class Operations<K, V> {
     }
 
     /**
-     * Stores one of the values that the cache loader returned for a bulk load, unless the load of that key was
-     * cancelled. The parameter {@code load} tracks the load of this key, and is null if the loader returned a key that
-     * was not requested.
+     * Stores one of the values that the cache loader returned when it loaded several keys at once. The value is not
+     * stored if the key was written or removed during the load, which cancels the load of that key. The parameter
+     * {@code load} detects such a cancellation. It is null if the loader returned a key that was not requested.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();
@@ -154,9 +154,10 @@ final class Operations<K, V> {
             load.checkRegistered();
         }
         if (mode == Mode.BULK || !writeThrough(draft)) {
-            // If a loaded value was not stored and the key is still absent, the load was cancelled, for example by a
-            // removal of the key. The operation then returns the value without caching it. The operation does not load
-            // again, because every retry could be cancelled too.
+            // A value from the cache loader is not stored if its load was cancelled, for example because the key was
+            // removed during the load. A cancellation shows here as a failed commit after which the key is still
+            // absent. The operation then returns the loaded value without caching it. It does not load again, because
+            // every retry could be cancelled too.
             return commit(key, found, intent, value, load, startNanos)
                     || (intent == Intent.LOAD && !store.contains(draft.getKey()));
         }

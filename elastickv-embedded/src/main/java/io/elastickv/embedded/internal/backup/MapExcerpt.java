@@ -15,9 +15,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A copy of the entries that one shard stores for a small map. An export of such a map uses the copy instead of a
- * copy-on-write view of the whole shard. Copying takes time proportional to the size of the map only, and does not have
- * to wait for a checkpoint to finish.
+ * A copy of the entries that one shard stores for a small map. An export of a small map is written from such copies
+ * instead of from a copy-on-write view of each whole shard. The time to make the copy depends only on the size of the
+ * map. Unlike the view, the copy does not have to wait until the shard has finished writing a checkpoint.
  */
 public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
         implements CapturedState {

@@ -159,8 +159,8 @@ public final class ClusterChannel implements AutoCloseable {
 
     /**
      * Sets the cluster id, after which frames from other clusters are dropped. A node that is still forming a cluster
-     * has an id of all zeros. If the sender or the receiver of a frame has that id, the frame is not dropped for its
-     * cluster id.
+     * uses an id of all zeros. If the sender or the receiver of a frame has the all-zero id, their cluster ids are not
+     * compared.
      */
     public void setClusterId(byte[] id) {
         if (id.length != Frames.CLUSTER_ID_BYTES) {

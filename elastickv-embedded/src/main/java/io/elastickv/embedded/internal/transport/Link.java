@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
  * <p>Only the link's sender thread writes to the bulk connection, so a slow peer cannot block any other thread. The
  * sender thread sleeps while there is nothing to send, and {@link #signal} wakes it at most once per sleep.
  *
- * <p>Only one thread at a time sends the frames: either the link's sender thread or an event loop. After a failure,
- * that thread alone knows which frames were not sent. When a fast connection has opened, the sender thread finishes its
- * current frame and then lets the event loop take over. When the fast connection closes, the sender thread takes over
- * again.
+ * <p>Only one thread at a time sends the batches of small messages (frames), so after a failure that thread knows which
+ * frames were not sent. While a fast connection to the peer is open, the event loop that owns the connection sends the
+ * frames. At all other times, this link's sender thread sends them. When a fast connection opens, the sender thread
+ * finishes its current frame before the event loop takes over.
  */
 final class Link {
     private static final Logger log = LoggerFactory.getLogger(Link.class);
@@ -120,9 +120,9 @@ final class Link {
     volatile boolean storageless;
 
     /**
-     * Whether another live process already has this peer's name. The peer's requests are answered, so that it can be
-     * informed of the conflict. However, the peer is not treated as the node with that name, and messages for that node
-     * are not sent to it.
+     * Whether this peer uses a node name that another live process already has. If so, this node still answers the
+     * peer's requests, so that the peer can learn of the conflict. However, this node does not treat the peer as the
+     * owner of the name, and does not send it the messages that are addressed to that name.
      */
     volatile boolean duplicateName;
 

@@ -9,9 +9,9 @@ import java.util.function.BooleanSupplier;
 /**
  * The periodic tasks that must continue even if the node's control thread, which normally runs them, is blocked.
  *
- * <p>When the process runs out of file descriptors, writing a file can block indefinitely. The control thread can then
- * be stuck in its own write, or wait for a lock that another writing thread holds. During such a shortage, a second
- * thread also runs these tasks. Thread-safe.
+ * <p>When the process runs out of file descriptors, writing a file can block indefinitely. The node's control thread
+ * can then be stuck in its own write, or wait for a lock that another writing thread holds. The periodic tasks in this
+ * class normally run on the control thread. While descriptors are short, a second thread runs them too. Thread-safe.
  */
 final class EssentialTasks {
 
@@ -19,9 +19,12 @@ final class EssentialTasks {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * Adds a task that a second thread runs every {@code millis} milliseconds while the node's control thread may be
-     * blocked. Returns a wrapper of the task, which the control thread must run instead of the task itself. The wrapper
-     * holds a lock, so the two threads never run the task at the same time.
+     * Adds a periodic task that must continue even if the node's control thread is blocked. While the process is short
+     * of file descriptors, which can block that thread, a second thread runs the task every {@code millis}
+     * milliseconds.
+     *
+     * <p>Returns a wrapper that the control thread must run instead of the task itself. The wrapper holds a lock, so
+     * the two threads never run the task at the same time.
      */
     Runnable add(long millis, Runnable task) {
         Object lock = new Object();

@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A wall clock that follows the majority of the cluster's members, in milliseconds since 1970. If this node's time is
  * close to the median of all known clocks, the clock returns this node's time. Otherwise it returns the median. With an
- * even number of clocks, the median is the earlier of the two middle clocks. A single wrong clock therefore does not
- * expire keys early, even on a leader.
+ * even number of clocks, the median is the earlier of the two middle clocks.
+ *
+ * <p>Keys expire by the time of a shard's leader. Because the leader uses this clock, a single wall clock that runs
+ * ahead does not make keys expire early, even if it is the leader's own.
  *
  * <p>Each other member's time is stored as an offset from this node's monotonic clock. If this node's wall clock jumps,
  * those times do not jump with it, so the jump is detected immediately. Thread-safe.

@@ -217,18 +217,17 @@ public final class ControlProtocol {
     }
 
     /**
-     * Asks {@code leader}, which leads the source shard of a merge, to send data to the target shard. The data is that
-     * of the slots which the source shard has stopped owning. The request is idempotent. Returns null if the transfer
-     * does not finish in time.
+     * Asks {@code leader} to send the data of the slots that its shard has given up in a merge to the shard that takes
+     * over those slots. The request is idempotent. Returns null if the transfer does not finish in time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, RpcMethods.MERGE_ABSORB, request.encode(), deadlineNanos));
     }
 
     /**
-     * Requests that {@code leader} delete its shard's copy of the slots that a merge has moved to another shard.
-     * {@code epoch} identifies those slots: it is the version number that the shard's slot ownership received when the
-     * shard gave them up. Returns null if the leader does not respond.
+     * Asks {@code leader} to delete the data of the slots that its shard has handed to another shard in a merge. A
+     * shard's epoch is a number that grows whenever the shard's slots change. The parameter {@code epoch} identifies
+     * the slots: it is the epoch that began when the shard gave them up. Returns null if the leader does not respond.
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the health of one group while a readiness check polls the group's leader.
  *
- * <p>A replica is <i>complete</i> if it is a voter, has responded to the leader since the check began, and has reached
- * a target index. The target is the leader's last log index when the leader first answered the check. The target does
- * not advance, because a replica never has the very latest entry while writes continue. Not thread-safe.
+ * <p>A readiness check polls the leader to find out which replicas are <i>complete</i>. A complete replica is a voter,
+ * has responded to the leader since the polling began, and has reached a target log index. The target is the leader's
+ * last log index at the time of its first answer. The target stays fixed, because a follower could never catch up with
+ * a moving target while writes continue. Not thread-safe.
  */
 final class GroupHealth {
 

@@ -7,10 +7,13 @@ import java.util.concurrent.ConcurrentHashMap;
  * Detects replicas that keep looking for a leader although they are not members of their group.
  *
  * <p>When a leader creates a replica and sends it data, but fails before the replica's membership is committed, the
- * replica is left behind as an <em>orphan</em>. The orphan's node cannot simply delete the replica, because the group
- * may have relied on its data. The deletion is safe only once the node receives a committed configuration that lacks
- * the replica and is at least as new as the configuration that would have added it (see
- * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}).
+ * replica is left behind as an <em>orphan</em>. The orphan's node cannot simply delete the replica, because the node
+ * does not know whether the replica became a member and the group has relied on its data.
+ *
+ * <p>Each added replica is created for a specific version of the Raft configuration, and cannot be added once the group
+ * has reached that version (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). A node may delete
+ * its replica only after it receives a committed configuration that has this version or a later one and does not
+ * contain the replica.
  *
  * <p>All calls for one shard must be made on that shard's event loop.
  */
@@ -33,8 +36,8 @@ final class OrphanReplicas {
 
     /**
      * Records a report that {@code node} has an orphan, which is a replica that looks for a leader but is not a member
-     * of the group. Returns true if the reports have continued for {@link #ORPHAN_AFTER_NANOS} and {@link #told} has
-     * not been called for the orphan. After a result of true, that time is counted from zero again.
+     * of the group. Returns true if the reports have continued for {@link #ORPHAN_AFTER_NANOS}, and then starts
+     * measuring that time anew. Returns false once the group has excluded the orphan (see {@link #told}).
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);

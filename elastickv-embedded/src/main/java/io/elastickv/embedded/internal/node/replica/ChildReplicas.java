@@ -82,9 +82,10 @@ final class ChildReplicas {
      * Schedules {@code task} to run after the current entries of the shard {@code parent} have been submitted to the
      * log. Must be called on the event loop of {@code parent}.
      *
-     * <p>The order matters when a shard splits. The log must receive the parent's entries, including the entry with the
-     * split command, before the record that marks the split as committed. However, the event loop can apply an entry
-     * before submitting it to the log, because the loop submits entries only at the end of each iteration.
+     * <p>When a shard applies a split command, the node writes a log record that marks the split as committed. This
+     * record must reach the log after the shard's entries, including the entry with the split command. Writing the
+     * record immediately could break this order: the event loop submits entries to the log only at the end of each
+     * iteration, and may apply an entry before then.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
@@ -211,8 +212,9 @@ final class ChildReplicas {
     }
 
     /**
-     * Returns whether the child shard that {@code origin} describes is still going to get its initial state from the
-     * parent's replica on this node. The parent passes on that state when it applies the split in its log.
+     * Returns whether a shard that was created by a split is still going to get its initial state from the local
+     * replica of its parent, the shard that was split. The parent's replica passes on that state when it applies the
+     * split command in its log. {@code origin} identifies the new shard and its parent.
      */
     boolean isYetToBeSplitOff(SplitOrigin origin) {
         ShardHost parent = origin.isSplitOff() ? hosts.get(origin.parent()) : null;

@@ -107,8 +107,8 @@ public final class LeaderTracker implements GroupListener {
     /**
      * Handles the removal of this node's replica of a shard. From then on, this node learns the shard's leader only
      * from other nodes. This method forgets the last known leader, unless that leader is reachable and reports that it
-     * still leads the shard. Otherwise, if the shard elected no new leader, this node would route requests to the
-     * former leader forever.
+     * still leads the shard. If this node kept a former leader and the shard elected no new one, nothing would correct
+     * the route, and this node would send requests to the former leader forever.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);

@@ -123,8 +123,9 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Before the new shard writes anything, record in the log that the split entry is committed. If a
-                // restart finds the new shard, it then replays the log of the original shard at least up to that entry.
+                // Before the shard that a split creates writes anything, record in the log that the split command is
+                // committed. If the node restarts and finds data of the new shard, this record ensures that the node
+                // replays the original shard's log at least up to the split command.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

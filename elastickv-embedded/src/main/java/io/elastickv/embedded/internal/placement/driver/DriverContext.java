@@ -49,8 +49,8 @@ record DriverContext(
 
     /**
      * Returns a node that can take over the group's leadership from {@code node}, or null if there is none. A candidate
-     * must be a reachable voter that has caught up. The preferred leader is chosen if it is a candidate, and otherwise
-     * the first candidate by name.
+     * must be a reachable voter that has caught up. If the cluster's metadata names a preferred leader for the group
+     * and that node is a candidate, it is chosen. Otherwise the candidate whose name sorts first is chosen.
      */
     @Nullable
     String successorOf(int group, String node) {

@@ -52,7 +52,8 @@ final class HotKeyRule {
 
     /**
      * Returns the key that causes so much of the shard's load that a split would not help, or null if there is none.
-     * The result can be a key whose reads are already being spread and whose writes are already limited.
+     * The key is returned even if the cluster already treats it as a hot key, by spreading its reads over the replicas
+     * and limiting its writes.
      */
     @Nullable
     HotKey dominant(int shard) {

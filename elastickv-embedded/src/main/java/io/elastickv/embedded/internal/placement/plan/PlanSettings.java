@@ -96,9 +96,9 @@ public record PlanSettings(
     public record Cooldowns(long moveMillis, long splitMillis, long failureMillis) {}
 
     /**
-     * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. The
-     * utilization thresholds {@code scarce} and {@code room} are fractions of a node's capacity. The other thresholds
-     * are multiples of the mean load of a node.
+     * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. Two
+     * thresholds are fractions of a node's capacity: a node is short of capacity from {@code scarce} upward, and can
+     * take more load up to {@code room}. The other thresholds are multiples of the mean load per node.
      *
      * @param start balancing takes load from a node that is above {@code start} times the mean, and gives load to a
      *     node that is below the mean divided by {@code start}

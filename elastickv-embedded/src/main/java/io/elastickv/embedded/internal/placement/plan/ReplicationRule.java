@@ -164,9 +164,9 @@ final class ReplicationRule {
     }
 
     /**
-     * Removes a surplus follower of the shard. In order of priority, the method prefers a follower that is on an
-     * unreachable node, on a node that is being drained, in a zone with more replicas of the shard, and on a more
-     * heavily loaded node.
+     * Removes a surplus follower of the shard. A follower on an unreachable node is the first choice, and a follower on
+     * a node that is being drained is the second. Among otherwise equal followers, the method picks one in the zone
+     * with the most replicas of the shard, and then the one on the most heavily loaded node.
      */
     private void removeOneOf(int shard, int present) {
         int worst = -1;

@@ -18,8 +18,9 @@ import java.util.List;
  * were lost, the follower rejects the empty request, and only then does the leader resend them.
  *
  * <p>The leader has two connections to each follower: one for small messages, and a bulk connection for large append
- * requests. Only the bulk connection needs extra empty requests to detect lost entries, because heartbeats serve that
- * purpose on the other connection.
+ * requests. The leader detects lost entries by sending an empty append request after them, which the follower rejects
+ * if entries are missing. On the connection for small messages, the heartbeats are such requests. Only the bulk
+ * connection needs extra ones.
  */
 final class AppendSender {
 
@@ -165,9 +166,10 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // This request probes where the follower's log matches. It must use the same connection as heartbeats, so
-            // it is sent empty if its entries would need the bulk connection. If a heartbeat overtook the probe, the
-            // entries would be sent twice.
+            // This request is a probe, which finds out where the follower's log matches the leader's log. If a
+            // heartbeat overtook the probe, the probe's entries would be sent twice. A probe therefore always uses the
+            // same connection as heartbeats. If its entries are too large for that connection, the probe is sent
+            // without them.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -189,9 +191,10 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // A small request normally uses the connection for small messages. To keep the order, it would first have to
-        // wait for all requests in flight on the bulk connection, and would hold up the entries behind it. If there are
-        // such entries, the small request uses the bulk connection instead.
+        // A small request normally uses the connection for small messages. If earlier requests are still in flight on
+        // the bulk connection, the small request must wait for them, so that it does not overtake them. That wait would
+        // also delay any later entries. If the log has later entries to send, the small request therefore uses the bulk
+        // connection, where it does not have to wait.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;

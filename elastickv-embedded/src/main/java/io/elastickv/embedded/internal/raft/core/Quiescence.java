@@ -12,8 +12,9 @@ final class Quiescence {
 
     /**
      * The number of election timeouts after which the leader of an idle group repeats its announcement that heartbeats
-     * are suspended. The repetition shows the followers that the leader is still running. A replica can stop while its
-     * node keeps running, and the failure detector notices only the failure of a whole node.
+     * are suspended. The repetition shows the followers that the leader is still running. They cannot rely on the
+     * failure detector for this, because it notices only the failure of a whole node, and the leader's replica can stop
+     * while its node keeps running.
      */
     static final int RENEWAL_TIMEOUTS = 5;
 
