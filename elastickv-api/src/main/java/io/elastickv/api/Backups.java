@@ -75,9 +75,11 @@ public interface Backups {
      * Passes a consistent snapshot of all keys with a given prefix to a visitor. Writes are paused for a few
      * milliseconds while the snapshot is taken.
      *
-     * <p>The keys that have the prefix are written to a temporary file together with their values. These keys must also
-     * fit in the heap. Unless the keys belong to a small {@link DistributedMap}, this method reads the whole store and
-     * waits for any checkpoints that are being written.
+     * <p>This method writes the keys that have the prefix, together with their values, to a temporary file. The keys
+     * alone must also fit in the heap.
+     *
+     * <p>If the keys belong to a small {@link DistributedMap}, only that map is read. Otherwise, this method reads the
+     * whole store, and first waits for any replica that is writing a checkpoint (a copy of its state on disk).
      *
      * @param prefix the prefix of the keys to visit
      * @param timeout the maximum duration of the scan

@@ -17,13 +17,13 @@ import java.util.Objects;
  *   <li>If utilisation stays above {@code targetUtilisation} for the duration {@code addAfter}, the cluster requests
  *       enough nodes to bring utilisation down to the target.
  *   <li>If fewer nodes would have been enough for the whole duration {@code removeAfter}, the cluster drains the
- *       surplus nodes. The utilisation of the remaining nodes must not exceed {@link #SLACK} times the target
- *       utilisation. This margin prevents the cluster from requesting a node that it has just removed.
+ *       surplus nodes. It keeps enough nodes that utilisation is at most {@link #SLACK} times the target. This margin
+ *       keeps the cluster from needing another node right after it has removed one.
  *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
  *       duration {@code addAfter}.
  *   <li>The cluster makes no decisions based on load while a node is joining, draining or unreachable, or during the
- *       {@code cooldown} after a change. However, if a drain would leave too few nodes, the cluster requests a
- *       replacement.
+ *       {@code cooldown} after the set of nodes has changed. However, if a running drain would leave fewer nodes than
+ *       the minimum, the cluster requests a new node without waiting for the drain to end.
  * </ul>
  *
  * @param operationsPerNode the number of operations per second that one node can handle, measured with the
@@ -81,8 +81,9 @@ public record ScalingPolicy(
     }
 
     /**
-     * Creates a policy with the default target and times. The target utilisation is 60 %. Nodes are added after 30
-     * seconds and removed after 5 minutes, and the cooldown is 2 minutes.
+     * Creates a policy with default settings. The target utilisation is 60 % of the nodes' capacity. Nodes are added
+     * when utilisation has been too high for 30 seconds, and removed when it has been too low for 5 minutes. After each
+     * change, the cluster waits 2 minutes before it makes another.
      *
      * @param operationsPerNode the number of operations per second that one node can handle
      * @param minNodes the minimum number of nodes, at least 1

@@ -111,11 +111,13 @@ public final class Elastickv {
      * Sets the host and port at which other nodes reach this node. The address may change between starts, because a
      * node is identified by its data directory.
      *
-     * <p>If a {@link #bindAddress} is set, its host and port are the defaults. A wildcard host such as {@code 0.0.0.0}
-     * is then replaced by the IP address of this machine's host name.
+     * <p>If you set a {@link #bindAddress} but do not call this method, the node tells other nodes to use the host and
+     * port of the bind address. If that host is a wildcard such as {@code 0.0.0.0}, the node gives them the IP address
+     * of this machine's host name instead.
      *
-     * <p>Without a bind address, the default host is 127.0.0.1, or the IP address of this machine's host name if a
-     * {@link #discovery} is set. The default port is {@value #DEFAULT_PORT}, or any free port for a storage-less node.
+     * <p>If no {@link #bindAddress} is set, the default host is 127.0.0.1. With a {@link #discovery}, it is instead the
+     * IP address of this machine's host name. The default port is {@value #DEFAULT_PORT}, except that a storage-less
+     * node takes any free port.
      *
      * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
      * @param port the TCP port; a storage-less node may pass 0 for any free port
@@ -243,9 +245,9 @@ public final class Elastickv {
      * Names the one node that may create a new cluster if its {@link #discovery} finds no existing cluster. A typical
      * founder is the first pod of a StatefulSet. Set the same name on all nodes.
      *
-     * <p>The founder serves requests alone at first, and the shards gain replicas as other nodes join. By default,
-     * there is no founder, so that no cluster is created by mistake. This setting requires a discovery and cannot be
-     * combined with {@code seeds} or {@code join}.
+     * <p>At first, the founder (the node that created the cluster) serves requests alone. The shards gain replicas as
+     * other nodes join. By default, there is no founder, so that no cluster is created by mistake. This setting
+     * requires a {@link #discovery} and cannot be combined with {@code seeds} or {@code join}.
      *
      * @param nodeName the {@link #name} of the founding node
      * @return this builder
@@ -449,10 +451,12 @@ public final class Elastickv {
      * <p>Enable this setting on all nodes. A node without the setting does not grant leases, and a leader without a
      * lease from a majority falls back to ReadIndex rounds.
      *
-     * <p>A lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds. No other leader can be elected
-     * before the lease expires, and the replicas then campaign one after another. Together, these delays make failover
-     * after a crash up to half a second longer. A node also does not vote during the first 0.3 seconds after its start,
-     * because it may have granted a lease before the restart.
+     * <p>A lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds. Leases make failover after a
+     * leader's crash up to half a second longer: the other replicas must wait for the lease to expire, and then
+     * campaign one after another to avoid a split vote.
+     *
+     * <p>With this setting, a node also does not vote during the first 0.3 seconds after its start, because a lease
+     * that it granted before a restart may still be running.
      *
      * @return this builder
      */
@@ -491,8 +495,8 @@ public final class Elastickv {
      * The default is one eighth of the usable heap, but at most 256 MiB. The usable heap is the maximum heap size minus
      * 64 MiB.
      *
-     * <p>The node needs additional heap to process each operation. A value above one quarter of the usable heap is
-     * therefore reduced to that quarter, and the node logs a warning.
+     * <p>If {@code bytes} exceeds one quarter of the usable heap, the node uses that quarter as the limit and logs a
+     * warning. The reason is that processing an operation takes heap beyond the operation's keys and values.
      *
      * @param bytes the limit in bytes, which must be positive
      * @return this builder

@@ -37,9 +37,9 @@ final class JsonCodec<T> implements Codec<T> {
         byte[] json = write(value);
         T copy = readBack(json);
         if (RoundTrip.difference(classes, value, copy).isPresent()) {
-            // The original and the copy that was read back may differ only in a lazily computed field, which a getter
-            // filled in while Jackson serialized the original. Serialize the copy too, so that its getters fill in the
-            // same fields, and compare again.
+            // The difference may be harmless: when Jackson serialized the original, a getter may have filled in a
+            // lazily computed field that is still unset in the copy that was read back. Serialize the copy too, so that
+            // its getters fill in the same fields, and compare again.
             write(copy);
             RoundTrip.difference(classes, value, copy).ifPresent(difference -> {
                 throw new IllegalArgumentException("Cannot store this " + typeName + " as JSON: " + difference);
@@ -49,9 +49,9 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key. Jackson must be able to read the key's JSON back. Unlike for a value, the object that is read back
-     * may differ from the original. This is tolerated because entries may already be stored under such a key, and
-     * rejecting the key would make those entries unreachable.
+     * Encodes a key as JSON, and checks that Jackson can read the JSON back. The key is accepted even if the object
+     * that is read back differs from the original, although a value would be rejected in that case. The reason is that
+     * entries may already be stored under the key, and rejecting it would make them unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {

@@ -18,8 +18,9 @@ import java.io.UncheckedIOException;
  * <p>After encoding a value, the codec parses the bytes as a check, and throws {@link IllegalArgumentException} if they
  * cannot be read back.
  *
- * <p>To use a codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. Otherwise,
- * braces that occur in the bytes by chance can put many keys into the same slot.
+ * <p>To use a Protobuf codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. If a
+ * key contains braces, only the bytes between them (the hash tag) decide which slot, or partition, stores the key.
+ * Protobuf bytes can contain braces by chance, so without the wrapper, many keys can end up in the same slot.
  */
 public final class ProtobufCodecs {
     private ProtobufCodecs() {}

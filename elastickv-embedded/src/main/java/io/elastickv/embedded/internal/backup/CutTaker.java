@@ -29,10 +29,10 @@ import org.slf4j.LoggerFactory;
  * snapshots together show the cluster at that instant. If they contain a write, they also contain every write that was
  * acknowledged before that write started.
  *
- * <p>Two events could make the snapshot inconsistent, and each leader checks for both when it is asked to resume
- * writes. First, the leader may already have resumed writes because its freeze timed out. Second, the leader may have
- * been replaced without knowing it. To rule that out, it confirms its leadership with a ReadIndex round, as for a
- * linearizable read. This round starts after all shards have been frozen.
+ * <p>When a shard's leader is asked to resume writes, it checks for two events that would make the snapshot
+ * inconsistent. First, its pause may have timed out, so that it has already resumed writes. Second, another leader may
+ * have been elected without its knowledge. To rule that out, the leader confirms its leadership with a ReadIndex round,
+ * as for a linearizable read. This round starts after all shards have paused their writes.
  *
  * <p>A concurrent split or merge cannot make the snapshot inconsistent, because the snapshot is accepted only if each
  * slot is owned by exactly one of the frozen shards.

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  * process closes that file, even if the code only copied the file. This class therefore adds three safeguards:
  *
  * <ul>
- *   <li>This class keeps a JVM-wide set of locked directories and files, keyed by file identity, so that it never opens
- *       a lock file twice.
+ *   <li>This class never opens a lock file twice. It keeps a JVM-wide set of the locked directories and lock files, and
+ *       recognizes them even when they are reached by another path.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
  *   <li>Every new owner of the directory replaces a marker file (see {@link #mark}), so {@link #check} can detect that
- *       another process has taken over. A check before each write prevents writes to another owner's files. A
- *       successful check after a sync proves that the data was on disk before any takeover, so the next owner will read
- *       it.
+ *       another process has taken over. Calling {@code check} before each write keeps this process from writing to the
+ *       new owner's files. If {@code check} succeeds after a sync, the synced data was on disk before any takeover, so
+ *       the next owner will read that data.
  * </ul>
  *
  * <p>Thread-safe.
@@ -42,16 +42,16 @@ public final class DirectoryLock implements AutoCloseable {
     public static final String FILE = "lock";
 
     /**
-     * The offset of the byte in the lock file that the owner keeps locked. Some versions of this library lock the whole
-     * file instead. A lock on the whole file includes this byte and {@link #GATE}, so a process that runs such a
-     * version cannot lock a directory that has an owner.
+     * The offset of the byte in the lock file that the directory's owner keeps locked. Some versions of this library
+     * lock the whole file instead of single bytes. Their lock overlaps this byte and {@link #GATE}, so a process that
+     * runs such a version still cannot lock a directory that has an owner.
      */
     private static final long OWNED = 0;
 
     /**
-     * The offset of a second byte in the lock file, which a process must lock before it locks the ownership byte
-     * {@link #OWNED}. While the owner holds this byte, it can release and reacquire the ownership byte without another
-     * process getting in between.
+     * The offset of the gate byte in the lock file. A process must lock the gate byte before it locks the ownership
+     * byte, {@link #OWNED}. While the directory's owner has the gate byte locked, it can thus unlock and relock the
+     * ownership byte without another process getting in between.
      */
     private static final long GATE = 1;
 
@@ -152,9 +152,9 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Records that this process has just replaced the marker file {@code file} with the given content. Every process
-     * that locks the directory replaces that file exactly once. If the content changes later, another process has
-     * therefore taken over the directory.
+     * Records that this process has just written {@code content} to {@code file}, the marker file that reveals a change
+     * of the directory's owner. A process replaces the marker file exactly once, after it has locked the directory. Any
+     * later change of the content thus means that another process has taken over the directory.
      */
     public void mark(Path file, String content) throws IOException {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
@@ -185,10 +185,10 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Like {@link #check}, but skips the check if the last check was at most a millisecond ago. Skipping is safe
-     * because a process that takes over the directory first replaces the file that {@link #check} reads, and needs more
-     * than a millisecond before it modifies any other file. Before acknowledging a write, always call {@link #check}
-     * itself.
+     * Like {@link #check}, but skips the check if the last one was at most a millisecond ago. This is safe before a
+     * write to a file. A process that takes over the directory first replaces the marker file, which {@code check}
+     * examines, and needs more than a millisecond before it modifies any other file. Before acknowledging a write as
+     * stored, always call {@link #check} instead of this method.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();

@@ -17,8 +17,8 @@ public interface FreezeCallback {
     void frozen(long token, long index, long term);
 
     /**
-     * Called when the request to hold back proposals was refused, or when the freeze has ended early. In both cases the
-     * group is not holding back proposals. This method is called at most once. The call may come before or after
+     * Called when the group is not frozen (is not holding back proposals), either because it refused the request to
+     * freeze or because the freeze ended early. This method is called at most once. The call may come before or after
      * {@link #frozen}, but not after the requester has ended the freeze with {@link ReplicaGroup#thaw}.
      */
     void broken(String reason);

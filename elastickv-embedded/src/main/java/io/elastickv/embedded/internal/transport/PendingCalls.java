@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * When a new RPC is added, ids whose positions are occupied are skipped. Two RPCs thus never share a position, and a
  * lookup takes one array access.
  *
- * <p>The deadlines are not sorted. Instead, {@link #earliestDeadlineNanos} is a lower bound of all deadlines, and the
- * array is scanned for expired RPCs only when that time is reached. If RPCs have similar timeouts, this costs one scan
- * per timeout period and no timer work per RPC.
+ * <p>The RPCs are not sorted by deadline. Instead, this class tracks a time before which no RPC expires,
+ * {@link #earliestDeadlineNanos}, and scans all pending RPCs for expired ones only when that time is reached. If the
+ * RPCs have similar timeouts, this costs one scan per timeout period and no timer work per RPC.
  */
 final class PendingCalls {
     private Call[] slots = new Call[64];

@@ -13,9 +13,10 @@ import javax.management.ReflectionException;
 import org.jgroups.jmx.ResourceDMBean;
 
 /**
- * Exposes the attributes of a {@link ShardRaft} that are meaningful in Elastickv. {@code ShardRaft} inherits settings
- * and operations from the jgroups-raft library, but takes no part in consensus, so they would have no effect. The MBean
- * is therefore read-only. Thread-safe.
+ * A read-only MBean that exposes those attributes of a {@link ShardRaft} that are meaningful in Elastickv.
+ * {@code ShardRaft} also inherits settings and operations from the jgroups-raft library, which the MBean does not
+ * offer. Changing those settings or calling those operations would have no effect, because {@code ShardRaft} takes no
+ * part in consensus. Thread-safe.
  */
 final class RaftMBean implements DynamicMBean {
 

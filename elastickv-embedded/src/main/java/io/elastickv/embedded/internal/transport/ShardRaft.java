@@ -8,9 +8,10 @@ import org.jgroups.protocols.raft.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a replica's status at one point in time to the {@code RAFT} protocol class of the jgroups-raft library.
- * JGroups reads the attributes of that class for JMX and for its probe tool. The object is not part of a protocol stack
- * and is never started, so the base class takes no part in consensus (ADR 0011).
+ * Presents a replica's status at one point in time as an instance of {@code RAFT}, the protocol class of the
+ * jgroups-raft library. This lets JGroups show the status through JMX and its diagnostic tool, probe, which both read
+ * the attributes of {@code RAFT}. An instance is never added to a JGroups protocol stack or started, so the inherited
+ * Raft implementation never runs (ADR 0011).
  */
 public final class ShardRaft extends RAFT {
 

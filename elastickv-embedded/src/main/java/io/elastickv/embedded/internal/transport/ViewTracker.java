@@ -71,9 +71,9 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // Fail the pending RPCs to the node that left, unless the new JGroups view has another member with the same
-            // name. That member is the restarted node or another process. It may already be using this link, and the
-            // RPCs to it must not fail.
+            // Fail the pending RPCs to the node that left, unless the new JGroups view (the member list) has another
+            // member with the same name, such as the same node after a restart. The link to a node is looked up by its
+            // name, so some of the pending RPCs may already be addressed to that new member, and those must not fail.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }

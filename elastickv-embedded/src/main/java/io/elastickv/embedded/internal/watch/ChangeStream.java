@@ -29,15 +29,17 @@ final class ChangeStream<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
     /**
-     * The time after which all long polls are restarted, with one poll for each current shard. When a shard splits, its
-     * poll is divided in two, but polls are not joined when shards merge. Without a restart, the number of polls would
-     * only grow.
+     * The time after which a watch cancels its long polls (requests that wait for changes) and starts one new poll for
+     * each current shard. When a shard splits, its poll is replaced by two polls, but when shards merge, their polls
+     * stay separate. Without this periodic restart, the number of polls would only grow.
      */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * The number of poll divisions after which all long polls are restarted early. A poll is divided when some of its
-     * slots move to another shard. A shard merge moves slots in many chunks, so it causes many divisions.
+     * The number of times that a watch's long polls (requests that wait for changes) may be divided before they are all
+     * replaced by one poll per shard, without waiting for {@link #REGROUP_NANOS}. A poll is divided in two when some of
+     * the slots that it covers move to another shard. A shard merge moves slots in many steps, so it divides polls many
+     * times.
      */
     private static final int REGROUP_DIVISIONS = 8;
 
@@ -171,9 +173,10 @@ final class ChangeStream<K, V> {
     }
 
     /**
-     * Returns the cursor to attach to an event, from which a subscriber can resume the watch. Between the RESET and
-     * SYNCED events, the subscriber has only some of the current entries. The result is then an empty cursor, and
-     * resuming from it causes another reset.
+     * Returns the cursor to attach to an event, from which a subscriber can resume the watch. During a reset, the
+     * subscriber discards its data (the RESET event) and receives all current entries again (until the SYNCED event).
+     * Its data is incomplete in between, so this method then returns an empty cursor. Resuming from an empty cursor
+     * starts another reset.
      */
     private Cursor shownCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
@@ -206,10 +209,13 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // For the slots whose entries have not been sent yet, advance the cursor to "later". Those entries are
-                // read afterwards, so they already reflect the skipped changes. Do so only for slots whose keys will be
-                // listed from now on. A key list that was read before "later" could lack keys that the skipped changes
-                // created.
+                // "later" is the current position in the stream of changes. For slots whose entries the subscriber has
+                // not received yet, move the cursor forward to that position. The subscriber misses nothing, because
+                // the entries are read afterwards and include the skipped changes.
+                //
+                // Leave out the remaining slots of the storage bucket (a fixed range of slots) that is being read. For
+                // those, the replica may reuse a list of keys that it made before "later", which would lack the keys
+                // created since.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);

@@ -8,9 +8,9 @@ public interface Decoder<K, V> {
     Decoder<Bytes, Bytes> RAW = new Raw(true);
 
     /**
-     * Like {@link #RAW}, but a reset (the event that tells a subscriber to discard its copy of the data) is not
-     * followed by the current entries. Used by caches, which need no values because they only evict the keys that
-     * changed.
+     * Returns keys and values unchanged, like {@link #RAW}. The two differ after a reset, the event that tells a
+     * subscriber to discard its copy of the data: {@code RAW} then delivers all current entries, and this decoder
+     * delivers none. Caches use this decoder, because they only evict the keys that changed and need no values.
      */
     Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
 

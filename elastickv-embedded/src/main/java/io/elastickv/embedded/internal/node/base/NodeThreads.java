@@ -51,9 +51,9 @@ public final class NodeThreads implements AutoCloseable {
         this.placement = driving;
         this.driverRequests = pool(node, "driver", 8);
         this.splits = pool(node, "split", 1);
-        // An application's callback may block for a long time, so each task, which runs a batch of callbacks, gets its
-        // own thread. Normally one or two threads are in use. A task submitted after shutdown also gets a thread,
-        // because a caller may be waiting for the task.
+        // Each task of this executor runs a batch of the application's callbacks. A callback may block for a long time,
+        // so each task gets its own thread. Normally one or two threads are in use. Even a task that is submitted after
+        // shutdown gets a thread, because a caller may be waiting for its result.
         ThreadFactory calling = named(node, "callback");
         this.callbacks = new ThreadPoolExecutor(
                 0,
@@ -150,9 +150,9 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /**
-     * Like {@link #every}, but the task keeps running while the thread for periodic tasks may be blocked by a file
-     * operation. During that time, {@link #runEssentialTasksWhile} runs the task on another thread. The task itself
-     * must not wait for a file operation.
+     * Runs a task periodically, like {@link #every}, even if the thread that normally runs periodic tasks is stuck in a
+     * file operation. Whenever that thread may be stuck, {@link #runEssentialTasksWhile} runs the task on another
+     * thread. The task itself must not wait for a file operation.
      *
      * @param slowerWhenIdle whether the task runs at most once a second while the node is idle
      */

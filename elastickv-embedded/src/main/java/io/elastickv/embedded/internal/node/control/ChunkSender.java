@@ -47,8 +47,9 @@ final class ChunkSender {
     private static final int ENVELOPE_BYTES = 32;
 
     /**
-     * The maximum number of retries when the leader of the target shard refuses one part of the data that a merge
-     * moves. The retries end after about one second, because another node may lead the target shard by then.
+     * The maximum number of retries for one part of the data that a shard merge moves, if the leader of the receiving
+     * shard refuses that part. These retries take about one second in total. Retrying for longer could be futile,
+     * because the receiving shard may have a different leader by then.
      */
     private static final int MAX_REFUSALS = 20;
 

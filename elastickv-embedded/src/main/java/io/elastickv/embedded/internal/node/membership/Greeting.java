@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Responds to the hello requests of nodes that are looking for their cluster.
  *
- * <p>If this node has ever been a member of a cluster, every response names that cluster, even right after a restart,
- * while the node's replicas are still being recovered. Otherwise, members that have lost their data directories would
- * mistake this node for a new node, and would form an empty cluster in place of the existing one. Thread-safe.
+ * <p>If this node has ever been a member of a cluster, every response names that cluster. This holds even right after a
+ * restart, while the node is still recovering its replicas. If a response named no cluster, members that have lost
+ * their data directories would take this node for a new node, and would form an empty cluster in place of the existing
+ * one. Thread-safe.
  */
 final class Greeting {
 
@@ -56,9 +57,12 @@ final class Greeting {
     }
 
     /**
-     * Records that this node is joining a cluster. Until then, a node without a cluster may claim in its {@link Hello}
-     * messages that it stores no data, so that other nodes do not form a cluster with it. A joining node stops making
-     * that claim, because the nodes that it contacts may be waiting to form a cluster with it.
+     * Records that this node is joining a cluster, so that its {@link Hello} messages describe it as a node that stores
+     * data.
+     *
+     * <p>Before this call, a node without a cluster may claim to store no data, which keeps other nodes from forming a
+     * cluster with it. A joining node must drop that claim, because the nodes that it contacts may have no cluster yet
+     * and may be waiting for this node to form one.
      */
     void joins() {
         joins = true;

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The view of the node
  * that asks is not enough, because that node may itself be cut off.
  *
- * <p>A surviving node that supports only cluster version 2 does not report which members it is connected to, so the
- * check uses that node's status message instead. The operator's claim is refuted if the node knows a leader of a Raft
- * group that would have no majority without the supposedly lost nodes.
+ * <p>A surviving node that supports only cluster version 2 (an older feature level) cannot report which members it is
+ * connected to. For such a node, this class uses the node's status message, which shows for which Raft groups the node
+ * knows a leader. A group that would have no majority without the supposedly lost nodes should have no leader. If the
+ * surviving node knows a leader of such a group, at least one of those nodes is not lost.
  */
 final class LossWitnesses {
 
@@ -88,9 +89,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // A node's status message lists only the groups that the node leads and the groups for which it knows
-                // no leader. If the node has a replica of a group that is not listed, that replica therefore follows a
-                // leader.
+                // A node's status message lists only the Raft groups that the node leads and those for which it knows
+                // no leader. So if the node has a replica of a group and does not list that group, the node knows that
+                // another node leads the group.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

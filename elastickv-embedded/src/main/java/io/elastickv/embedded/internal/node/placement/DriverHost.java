@@ -262,9 +262,9 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // The planner also skips actions for the Raft group that stores the catalog. Of those, report only the repairs
-        // of the group's set of replicas. A skipped repair explains why the group lacks a replica, or why it keeps a
-        // node from leaving the cluster.
+        // The result lists the actions that the planner considered but skipped. For the catalog (the Raft group that
+        // stores the cluster's metadata), list only skipped repairs of its set of replicas. Those explain why the
+        // catalog lacks a replica, or why a node cannot leave the cluster yet.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(

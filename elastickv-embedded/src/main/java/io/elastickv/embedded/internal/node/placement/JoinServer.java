@@ -37,8 +37,9 @@ final class JoinServer {
 
     /** Handles a join request. Returns immediately, and passes the response to {@code answer} later. */
     void answer(Join join, Consumer<Answer> answer) {
-        // The joining node may be a member that has lost its data directory. To recognize such a member, first handle
-        // the request as a Hello, the message with which a restarted node introduces itself to the seed nodes.
+        // The joining node may be an existing member that has lost its data directory. Such members are recognized by
+        // the code that handles a Hello, the message with which a restarted node introduces itself. So convert the join
+        // request to a Hello and pass it to that code first.
         ClusterLayout known = membership.layout();
         Member former = known == null || !join.discovers() || !membership.isGone(join.name())
                 ? null

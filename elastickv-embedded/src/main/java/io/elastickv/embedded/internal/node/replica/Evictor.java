@@ -40,8 +40,9 @@ public final class Evictor {
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
     /**
-     * The pause after a scan for expired keys lasts this many times as long as the scan, so that scans use only 5 % of
-     * a processor. If keys expire faster than they are deleted, the pause lasts only as long as the scan.
+     * The factor by which the pause after a scan for expired keys is longer than the scan itself. With this factor,
+     * scans use only 5 % of a processor. If keys expire faster than the scans delete them, the factor 1 is used
+     * instead, so that the scans catch up.
      */
     private static final int PAUSES = 19;
 

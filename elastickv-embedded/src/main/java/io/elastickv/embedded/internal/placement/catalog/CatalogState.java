@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * One immutable revision of the catalog. A revision contains the nodes, the shards and their slots, the placement
  * operations and the settings.
  *
- * <p>The state is stored in the catalog's Raft group as records under the {@link CatalogKeys}. Each change is one
- * atomic batch that succeeds only if the catalog is still at the revision on which the change was based. The nodes
- * receive the change as a {@link CatalogDelta}.
+ * <p>The catalog (the cluster's metadata) is stored in its own Raft group, as records whose keys are defined in
+ * {@link CatalogKeys}. Each change is one atomic batch of writes, which succeeds only if no other change has been made
+ * since the revision on which it was based. The nodes receive each change as a {@link CatalogDelta}.
  *
- * <p>Every revision of the catalog is validated as a whole. Each of the 16384 slots (hash partitions of the key space)
- * must be owned by exactly one shard. The id of every shard and running operation must be one that the catalog's id
- * counters have already issued.
+ * <p>Every revision of the catalog (the cluster's metadata) is validated as a whole. Each of the 16384 slots (hash
+ * partitions of the key space) must be owned by exactly one shard. The catalog issues the ids of shards and operations
+ * from counters, and no shard or running operation may have an id that has not been issued yet.
  */
 public final class CatalogState {
 
@@ -363,9 +363,9 @@ public final class CatalogState {
     }
 
     /**
-     * Returns the orphans among the given Raft groups. An orphan is a group that is not a shard in this revision and
-     * that no running operation is creating or deleting. Orphans are left over from merges, or were created by a split
-     * that the catalog recorded as rolled back.
+     * Returns the orphans among the given Raft groups. A group is an orphan if this revision of the cluster's metadata
+     * does not list it as a shard, and no running operation is creating or deleting it. An orphan is either a shard
+     * that was merged into another, or the new shard of a split that the metadata records as rolled back.
      *
      * <p>A group whose id was allocated after this revision is not an orphan, because this revision is too old to know
      * the group.

@@ -20,18 +20,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable description of how the cluster was formed and of its current members.
  *
- * <p>The <em>formation</em> consists of the initial members and the initial placement of the shards. The formation
- * depends only on the members' identities, the number of shards and the replication factor. The initial members
- * therefore need to agree only on these inputs. The cluster's identity is derived from the formation.
+ * <p>The <em>formation</em> consists of the cluster's initial members and the initial placement of the shards on them.
+ * It is computed from three inputs: the list of initial members, the number of shards and the replication factor.
+ * Members that agree on these inputs compute the same formation. The cluster's identity is derived from the formation.
  *
  * <p>Nodes may join and leave later. The catalog, which is the Raft group for the cluster's metadata, decides those
  * changes. A {@link Roster} lists the members as of one revision of that metadata.
  *
  * <p>If a member loses its data directory and restarts with a new one, the layout keeps the ID of the original
- * directory and adds a {@link DirectoryReplacement} record. These records are never removed, so two layouts of the same
- * cluster can be merged by taking the union of their records. Merging needs no consensus, because a record does not
- * make the new directory a member of any Raft group. Only a group's own configuration decides which replicas are its
- * members.
+ * directory and adds a {@link DirectoryReplacement} record for the new one. These records are never removed, so two
+ * nodes can merge their copies of the layout by taking the union of the records.
+ *
+ * <p>Merging layouts needs no consensus, because it cannot change who votes in a Raft group. A replica in the new
+ * directory becomes a member of a group only through that group's own configuration.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
@@ -39,11 +40,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
  *       {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all
  *       preceding text as eight hexadecimal digits.
- *   <li>Format 2 is used when a member's lost data directory has been replaced. The first line is
- *       {@code elastickv-layout 2}, and lines of the form {@code successor=name since nodeId} follow the members.
- *   <li>Format 3 is used when there is a roster, that is, once a node has joined or left the cluster. The first line is
- *       {@code elastickv-layout 3}. A line {@code roster=revision} and lines of the form {@code node=name host port
- *       nodeId since} precede the {@code successor=} lines.
+ *   <li>Format 2 is used once a member has replaced a lost data directory. The first line is {@code elastickv-layout
+ *       2}. After the members, a line {@code successor=name since nodeId} for each new directory gives the member's
+ *       name, the approximate time of the replacement and the directory's ID.
+ *   <li>Format 3 is used once a node has joined or left the cluster. The first line is {@code elastickv-layout 3}. The
+ *       current members are listed before the {@code successor=} lines. The list starts with {@code roster=revision},
+ *       the revision of the cluster's metadata from which it was taken. Each current member has a line {@code node=name
+ *       host port nodeId since}, where {@code since} is the time at which it joined, or 0 for an initial member.
  * </ul>
  */
 public final class ClusterLayout {

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * second. Work that has started by then continues in the background, and the driver repeats the request to learn the
  * result.
  *
- * <p>An unanswered request may take effect at any later time, because a broken connection or the shard's log can delay
- * the request for minutes. Before the driver aborts a split or a merge, it must therefore call {@link #fence}, which
- * makes the shard ignore a delayed request.
+ * <p>An unanswered request may take effect at any later time, because it can be held up for minutes by a broken
+ * connection or in the shard's Raft log. A split or merge request could thus take effect after the placement driver has
+ * aborted the operation. To prevent this, the driver must call {@link #fence} before it aborts, which makes the shard
+ * ignore the delayed request.
  */
 public interface Actions {
 
@@ -72,9 +73,9 @@ public interface Actions {
     Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to);
 
     /**
-     * Makes {@code shard} take over the slots, and their data, that the shard {@code from} has released in a merge. The
-     * argument {@code epoch} is the version of the slot ownership that resulted from that release. Afterwards,
-     * {@code shard} has that epoch too.
+     * Makes {@code shard} take over the slots, and their data, that the shard {@code from} has given up in a merge.
+     * Each shard has an epoch, a version number for the set of slots that it owns. {@code epoch} is the epoch that
+     * {@code from} got when it gave up the slots, and it becomes the epoch of {@code shard} too.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
@@ -85,9 +86,9 @@ public interface Actions {
     Answer drop(int shard, long epoch);
 
     /**
-     * Prevents a delayed {@link #split} or {@link #give} request from taking effect on the shard. Those requests apply
-     * only while the shard's epoch (the version of its slot ownership) is {@code expectedEpoch}, so this method changes
-     * the epoch.
+     * Prevents a delayed {@link #split} or {@link #give} request from taking effect on the shard. Such a request
+     * applies only while the shard's epoch (a version number for the set of slots that it owns) is
+     * {@code expectedEpoch}. This method invalidates the request by changing the shard's epoch to {@code epoch}.
      *
      * <p>The answer is "done" as soon as the shard's epoch is no longer {@code expectedEpoch}. A split or give request
      * also changes the epoch, so "done" can also mean that the delayed request took effect first.

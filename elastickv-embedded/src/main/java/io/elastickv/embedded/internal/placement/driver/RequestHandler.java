@@ -40,9 +40,9 @@ final class RequestHandler {
     }
 
     /**
-     * Finds the operation that an earlier copy of the same request started. The operation may be running or may have
-     * completed. A requester that received no answer sends its request again, and that retry must be neither refused
-     * nor executed twice.
+     * Finds the running or completed operation that an earlier copy of the same request started. A requester that
+     * received no answer sends its request again. Such a retry must neither be refused nor start the operation a second
+     * time.
      *
      * @return the operation's id, or 0 if there is no such operation
      */
@@ -189,9 +189,9 @@ final class RequestHandler {
             }
         }
         if (known == null) {
-            // The join time must be later than the end of every finished operation, even if clocks disagree. Otherwise,
-            // if a node with this name was removed from the cluster earlier, the history would suggest that the joining
-            // node has been removed.
+            // Record a join time that is later than the end of every operation in the cluster's history, even if clocks
+            // disagree. The history may contain the removal of an earlier node with the same name. If that removal had
+            // a later time than this join, it would seem to have removed the node that is joining now.
             long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),

@@ -131,9 +131,9 @@ public final class ScalingRunner {
     }
 
     /**
-     * Notifies the application of drained nodes that have been removed from the cluster. The removals are read from the
-     * replicated catalog. If the catalog's leader stops before it has reported a removal, the next leader can therefore
-     * report it.
+     * Tells the application which drained nodes have been removed from the cluster. This method runs on the leader of
+     * the catalog, the Raft group that stores the cluster's metadata. The catalog records each removal, so if its
+     * leader stops before telling the application, the next leader can do so.
      */
     private void notifyReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {

@@ -31,9 +31,9 @@ public record NodeLoadStats(
         long heardMillis) {
 
     /**
-     * Computes a node's statistics from its report. A replica that is catching up applies writes much faster than
-     * clients send them. To exclude that temporary work, each replica's write load is scaled to what it would be at the
-     * rate at which clients write to the shard.
+     * Computes a node's load statistics from the node's report. A replica that is catching up with its leader applies
+     * writes much faster than clients send them. To leave out this temporary work, each replica's write load is
+     * multiplied by the shard's rate of client writes and divided by the rate at which the replica applies writes.
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * every such cut too uneven. In that case, the shard is cut in two places, and the new shard gets the slots between the
  * two cuts.
  *
- * <p>A replica stores its slots in buckets of 256 slots. A split passes whole buckets to the new shard without copying.
- * If a split divides a bucket, that bucket's keys and values have to be moved afterwards, on the event loop that also
- * serves requests. A split between buckets is therefore preferred to a slightly more even split inside a bucket.
+ * <p>A replica stores its data in buckets of 256 slots each. When a shard is split, whole buckets pass to the new shard
+ * without copying. If the cut falls inside a bucket, keys and values have to be moved out of that bucket afterwards, by
+ * the thread that also serves requests. A cut between two buckets is therefore preferred, even if a cut inside a bucket
+ * would divide the load slightly more evenly.
  *
  * @param childSlots the slots of the new shard
  * @param part the new shard's fraction of the load, from 0 to 1
@@ -126,8 +127,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Finds the range of consecutive slots whose load is closest to half of the total, using a sliding window. Returns
-     * the split that moves this range to the new shard, or {@code best} if {@code best} is at least as even.
+     * Uses a sliding window to find the range of consecutive slots whose load is closest to half of the shard's load.
+     * Returns the split that moves this range to the new shard, if that split divides the load more evenly than
+     * {@code best}, the best split found so far. Otherwise returns {@code best}.
      */
     private static SplitPoint window(int[] slot, double[] before, double total, SplitPoint best) {
         double distance = best.imbalance() * total;

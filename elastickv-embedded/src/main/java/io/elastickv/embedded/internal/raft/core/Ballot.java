@@ -10,21 +10,25 @@ import java.util.List;
  * to prove that the new leader has every committed entry: at least one of the voters has acknowledged the entry, still
  * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3).
  *
- * <p>A voter that may have lost the tail of its log (see {@link LogLossRecovery}) votes only if its operator has
- * accepted data loss. Such a voter reports the highest term from which it may have lost entries. It can no longer
- * reject a candidate for lacking those entries, so a majority alone is not enough. For each reported term, one of two
- * conditions must also hold:
+ * <p>A voter that may have lost the tail of its log (see {@link LogLossRecovery}) votes only if the operator has
+ * accepted data loss. Such a voter might vote for a candidate that lacks committed entries, because the voter may have
+ * lost those entries too. A majority alone is then not enough.
+ *
+ * <p>With its vote, such a voter reports the highest term from which it may have lost entries. A voter counts as
+ * <em>uncertain</em> for a term if it voted for the candidate and may have lost entries of that term. For each reported
+ * term, one of these two conditions must hold in addition to the majority:
  *
  * <ul>
- *   <li>The candidate has a majority even without the voters that may have lost entries of the reported term.
- *   <li>So many of the candidate's voters may have lost entries of the reported term that all other voters together are
- *       not a majority. Waiting for more votes is then pointless. The group continues from the candidate's log, and any
- *       entries that this log lacks are lost.
+ *   <li>The candidate has a majority even without the uncertain voters (those that may have lost entries).
+ *   <li>So many voters are uncertain that the rest of the group's voters are not a majority. No further vote could then
+ *       give the candidate a majority without uncertain voters, so waiting is pointless. The group continues from the
+ *       candidate's log, and any entries that this log lacks are lost.
  * </ul>
  *
- * <p>If the candidate's last entry has term T, a voter's possible loss of entries from terms before T is ignored. The
- * leader of term T passed these same election checks, so it had all entries of earlier terms. The candidate's log
- * matches that leader's log up to the candidate's last entry, so the candidate has them too.
+ * <p>If the candidate's last entry has term T, it does not matter that a voter may have lost entries from terms before
+ * T. The leader of term T was elected under the rules of this class, so it had all committed entries of earlier terms,
+ * unless they had already been given up as lost. The candidate's log matches that leader's log up to an entry of term
+ * T, so the candidate has those earlier entries too.
  */
 final class Ballot {
 

@@ -19,9 +19,10 @@ final class Elections {
     /**
      * How long a candidate may wait for the responses of all voters, in election timeouts since it last knew a leader.
      *
-     * <p>A candidate waits only if so many voters may have lost the tail of their logs that a majority no longer proves
-     * that the candidate has all committed entries. A voter that has not responded yet may still have the lost entries.
-     * When the wait ends, the election proceeds without that voter.
+     * <p>Normally, votes from a majority prove that the candidate has all committed entries. That proof can fail if
+     * some of those voters may have lost the tail of their logs. Only in that case does the candidate wait for the
+     * remaining voters, because one of them may still have the lost entries. When the wait ends, the election proceeds
+     * without the voters that have not responded.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -76,8 +77,9 @@ final class Elections {
      * <ul>
      *   <li>The member is a voter, a former voter whose removal may be uncommitted, or a learner that has known no
      *       leader for a long time.
-     *   <li>The member's state machine contains all entries that were compacted from its log.
-     *   <li>The member is not barred from voting. A member can be barred if it may have lost the tail of its log.
+     *   <li>The member's state machine reflects all entries that compaction has removed from its log.
+     *   <li>The member is allowed to vote. A member that may have lost the tail of its log is normally not; see
+     *       {@link #mayVote}.
      * </ul>
      */
     private boolean mayCampaign() {
@@ -87,9 +89,11 @@ final class Elections {
     /**
      * Returns whether a configuration entry that may still be uncommitted removes this member (Ongaro, 4.2.2).
      *
-     * <p>A member that is being removed must still be able to campaign. If only this member has the entry that removes
-     * it, the others may need its vote, but it refuses because their logs are shorter. Once elected, this member leads
-     * until the entry is committed, without counting itself in majorities.
+     * <p>A member that is being removed must still be able to campaign. Suppose that the entry that removes the member
+     * is only in that member's own log. The other members may need its vote to elect a leader, but it rejects them
+     * because their logs are shorter. The group then gets a leader only if this member campaigns.
+     *
+     * <p>If elected, this member leads until its removal is committed, and does not count itself in majorities.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -103,9 +107,10 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>A candidate needs the learner's vote, because the candidate's configuration lists the learner as a voter.
-     *       The learner does not know that configuration.
-     *   <li>The learner cannot grant the vote, because its log is longer than the candidate's.
+     *   <li>Another member campaigns. Its configuration lists the learner as a voter, so it needs the learner's vote.
+     *       The learner has not received that configuration, so it still considers itself a learner.
+     *   <li>The learner rejects the candidate, because the learner's log is longer. Unless the learner itself
+     *       campaigns, no leader is elected.
      * </ol>
      *
      * <p>A learner that campaigns does not count its own vote. It needs a majority of the voters in its configuration,
@@ -127,8 +132,8 @@ final class Elections {
         long boundNanos = s.promise.bindsForNanos(s.config.self(), s.nowNanos);
         if (boundNanos > 0) {
             // This member has promised not to campaign while the leader's lease lasts, so extend the election timer
-            // beyond the end of that promise. The other members' promises expire at about the same time, so each member
-            // adds a different delay to avoid a split vote.
+            // beyond the end of the lease. The other members have made the same promise, and theirs expire at about the
+            // same time. To avoid a split vote, each member extends its timer by a different amount.
             long interval = s.config.heartbeatIntervalNanos();
             s.election.expireAfter(boundNanos + interval / 2 + turn() * interval, s.nowNanos, interval / 4);
             return;

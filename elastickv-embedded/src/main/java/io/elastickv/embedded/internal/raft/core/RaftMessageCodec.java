@@ -53,9 +53,10 @@ public final class RaftMessageCodec {
 
     /**
      * The marker byte between a message's mandatory fields and its optional fields. The marker and the optional fields
-     * are written only if an optional value is not zero. A node of the first release does not know the optional fields
-     * and stops reading before the marker. No message starts with this byte, so a decoder cannot mistake the next
-     * message for optional fields.
+     * are written only if an optional value is not zero. A node that runs the first release of Elastickv does not know
+     * the optional fields and stops reading before the marker. No message starts with this byte, so when messages
+     * follow one another, a decoder can tell whether optional fields or the next message come after the mandatory
+     * fields.
      *
      * <p>In a vote response, the optional field is the highest term whose entries the voter may have lost. In append
      * requests and responses, the optional fields describe the leader lease.

@@ -152,9 +152,10 @@ final class ReadRounds {
     }
 
     /**
-     * Postpones the retransmission of the follower's ReadIndex request. This method is called while the follower has
-     * not yet verified that its committed entries match the leader's log, because the follower could not use a response
-     * during that time.
+     * Postpones resending this follower's ReadIndex request to the leader. This method is called until the follower has
+     * verified that the entries it considers committed match the leader's log. (They can differ after an operator has
+     * forced the group to continue despite lost data.) Until then, the follower may not serve reads, so a response
+     * would be useless.
      */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {
