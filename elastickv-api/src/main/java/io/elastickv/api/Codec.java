@@ -46,6 +46,31 @@ public interface Codec<T> {
     T decode(Bytes bytes);
 
     /**
+     * Returns whether encoded keys sort like the keys themselves when their bytes are compared as unsigned numbers.
+     * Range queries need such a codec. {@link OrderedCodecs} provides order-preserving codecs for common key types.
+     *
+     * @return {@code true} if a smaller key always has smaller bytes; by default, {@code false}
+     */
+    default boolean preservesOrder() {
+        return false;
+    }
+
+    /**
+     * Encodes the first components of a composite key. The bytes of a key start with the result if, and only if, the
+     * key starts with these components. The codecs of {@link OrderedCodecs#record(Class) records} and
+     * {@link OrderedCodecs#tuple tuples} implement this method.
+     *
+     * @param components the values of the first components, in order
+     * @return the common prefix of all keys that start with these components
+     * @throws IllegalArgumentException if there are too many components, or a component has the wrong type
+     * @throws UnsupportedOperationException if the keys of this codec have no components, which is the default
+     */
+    default Bytes encodePrefix(Object... components) {
+        throw new UnsupportedOperationException("The codec for " + typeName()
+                + " cannot encode the first components of a key. Use OrderedCodecs.record or OrderedCodecs.tuple.");
+    }
+
+    /**
      * Returns the name of the decoded type for use in error messages.
      *
      * @return the type name; by default, the class name of this codec

@@ -9,7 +9,7 @@ import java.util.ServiceLoader;
 import java.util.function.Function;
 
 /**
- * Factory methods for common {@link Codec}s.
+ * Factory methods for common {@link Codec}s. For keys that are read in order, see {@link OrderedCodecs}.
  *
  * <pre>{@code
  * var users = node.map("users", Codecs.utf8(), Codecs.json(User.class));
@@ -33,16 +33,18 @@ public final class Codecs {
 
     /**
      * Returns a codec that stores strings as UTF-8, the form that Redis clients use. Like {@link String#getBytes}, the
-     * codec replaces an unpaired surrogate with a question mark. Decoding rejects malformed UTF-8.
+     * codec replaces an unpaired surrogate with a question mark. Decoding rejects malformed UTF-8. The codec
+     * {@linkplain Codec#preservesOrder preserves the order} of Unicode code points.
      *
      * @return a codec for strings
      */
     public static Codec<String> utf8() {
-        return of("String", Bytes::utf8, Codecs::strictUtf8);
+        return new OfFunctions<>("String", Bytes::utf8, Codecs::strictUtf8, true);
     }
 
     /**
-     * Returns a codec that stores numbers as decimal text, the form that {@link KeyValueStore#increment} uses.
+     * Returns a codec that stores numbers as decimal text, the form that {@link KeyValueStore#increment} uses. The text
+     * does not sort like the numbers, so use {@link OrderedCodecs#int64} for keys that are read in order.
      *
      * @return a codec for 64-bit integers
      */
@@ -51,12 +53,12 @@ public final class Codecs {
     }
 
     /**
-     * Returns a codec that stores bytes unchanged.
+     * Returns a codec that stores bytes unchanged. The codec {@linkplain Codec#preservesOrder preserves their order}.
      *
      * @return a codec for bytes
      */
     public static Codec<Bytes> bytes() {
-        return of("Bytes", bytes -> bytes, bytes -> bytes);
+        return new OfFunctions<>("Bytes", bytes -> bytes, bytes -> bytes, true);
     }
 
     /**
@@ -95,16 +97,15 @@ public final class Codecs {
     /**
      * Returns a codec for keys whose slot depends on the whole key, even if the encoded key contains braces. The
      * returned codec writes an empty {@linkplain KeySlot hash tag} (<code>{}</code>) followed by the bytes of
-     * {@code codec}, so it does not find keys that were written with {@code codec} alone.
+     * {@code codec}, so it does not find keys that were written with {@code codec} alone. The returned codec
+     * {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.
      *
      * @param <T> the type of the keys
      * @param codec the codec to wrap
      * @return a codec whose keys have no hash tag
      */
     public static <T> Codec<T> withoutHashTag(Codec<T> codec) {
-        Objects.requireNonNull(codec, "codec");
-        return of(
-                codec.typeName(), key -> addEmptyTag(codec.encode(key)), bytes -> codec.decode(removeEmptyTag(bytes)));
+        return new WithoutHashTag<>(Objects.requireNonNull(codec, "codec"));
     }
 
     /**
@@ -117,10 +118,11 @@ public final class Codecs {
      * @return a codec that calls the functions
      */
     public static <T> Codec<T> of(String typeName, Function<T, Bytes> encoder, Function<Bytes, T> decoder) {
-        return new OfFunctions<>(typeName, encoder, decoder);
+        return new OfFunctions<>(typeName, encoder, decoder, false);
     }
 
-    private record OfFunctions<T>(String typeName, Function<T, Bytes> encoder, Function<Bytes, T> decoder)
+    private record OfFunctions<T>(
+            String typeName, Function<T, Bytes> encoder, Function<Bytes, T> decoder, boolean preservesOrder)
             implements Codec<T> {
         @Override
         public Bytes encode(T value) {
@@ -130,6 +132,33 @@ public final class Codecs {
         @Override
         public T decode(Bytes bytes) {
             return decoder.apply(bytes);
+        }
+    }
+
+    private record WithoutHashTag<T>(Codec<T> codec) implements Codec<T> {
+        @Override
+        public Bytes encode(T value) {
+            return addEmptyTag(codec.encode(value));
+        }
+
+        @Override
+        public T decode(Bytes bytes) {
+            return codec.decode(removeEmptyTag(bytes));
+        }
+
+        @Override
+        public boolean preservesOrder() {
+            return codec.preservesOrder();
+        }
+
+        @Override
+        public Bytes encodePrefix(Object... components) {
+            return addEmptyTag(codec.encodePrefix(components));
+        }
+
+        @Override
+        public String typeName() {
+            return codec.typeName();
         }
     }
 
