@@ -15,6 +15,7 @@ final class FileWindow {
     private final ByteBuffer buffer;
     private @Nullable NodeFile file;
     private long start;
+    private long readAheadEnd;
 
     FileWindow(int bytes) {
         buffer = ByteBuffer.allocateDirect(bytes);
@@ -25,7 +26,13 @@ final class FileWindow {
     void open(NodeFile newFile) {
         file = newFile;
         start = 0;
+        readAheadEnd = Long.MAX_VALUE;
         buffer.limit(0);
+    }
+
+    /** Makes reads that start before the file offset {@code end} stop at that offset, instead of filling the buffer. */
+    void readAheadTo(long end) {
+        readAheadEnd = end;
     }
 
     /** Returns the buffer to which the results of {@link #find} refer. */
@@ -96,6 +103,9 @@ final class FileWindow {
                     + buffer.capacity() + "-byte buffer is too small");
         }
         buffer.clear();
+        if (offset < readAheadEnd) {
+            buffer.limit((int) Math.max(needed, Math.min(buffer.capacity(), readAheadEnd - offset)));
+        }
         start = offset;
         boolean complete = false;
         try {

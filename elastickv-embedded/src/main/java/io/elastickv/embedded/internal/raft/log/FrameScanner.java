@@ -22,6 +22,7 @@ final class FrameScanner {
     private long problemOffset;
     private long frameEnd;
     private boolean barrier;
+    private ByteBuffer headers = ByteBuffer.allocate(64 * LogFormat.RECORD_HEADER_BYTES);
 
     FrameScanner(int bufferBytes) {
         window = new FileWindow(bufferBytes);
@@ -69,6 +70,14 @@ final class FrameScanner {
     }
 
     /**
+     * Returns the record headers of the last checked frame, one after another from position 0. The headers are copied
+     * during the check, so that a frame that is larger than the read buffer need not be read twice.
+     */
+    ByteBuffer headers() {
+        return headers;
+    }
+
+    /**
      * Returns whether a complete, valid frame begins at offset {@code at}. Afterwards, {@link #frameEnd} and
      * {@link #problem} provide the details.
      */
@@ -88,6 +97,7 @@ final class FrameScanner {
             return problem(at, "the file ends within the frame");
         }
         int found = 0;
+        headers.clear();
         for (long record = at + LogFormat.FRAME_HEADER_BYTES; record < end; found++) {
             int header = end - record < LogFormat.RECORD_HEADER_BYTES
                     ? -1
@@ -96,6 +106,7 @@ final class FrameScanner {
             if (payload < 0 || record + LogFormat.recordBytes(payload) > end) {
                 return problem(record, "the length of a record is wrong");
             }
+            keepHeader(header);
             int expected = window.buffer().getInt(header) ^ LogFormat.recordMask(segment.salt());
             crc.reset();
             if (!window.updateCrc(crc, record + 4, LogFormat.RECORD_HEADER_BYTES - 4 + payload)
@@ -144,6 +155,14 @@ final class FrameScanner {
             at += available;
         }
         return dirtyEnd;
+    }
+
+    private void keepHeader(int index) {
+        if (!headers.hasRemaining()) {
+            headers = ByteBuffer.allocate(2 * headers.capacity()).put(headers.flip());
+        }
+        window.buffer().get(index, headers.array(), headers.position(), LogFormat.RECORD_HEADER_BYTES);
+        headers.position(headers.position() + LogFormat.RECORD_HEADER_BYTES);
     }
 
     private boolean isHeader(int index, long at) {

@@ -30,7 +30,7 @@ public final class GroupLog {
     private GroupState durable = new GroupState();
 
     /** Guarded by this, as are all the following fields. */
-    private final SparseIndex positions = new SparseIndex();
+    private final SparseIndex positions;
 
     private final List<LogEntry> configurations = new ArrayList<>();
     private long forgottenUpToTerm;
@@ -48,6 +48,7 @@ public final class GroupLog {
     GroupLog(int groupId, NodeLog log) {
         this.groupId = groupId;
         this.log = log;
+        positions = new SparseIndex(log.locations());
     }
 
     /**

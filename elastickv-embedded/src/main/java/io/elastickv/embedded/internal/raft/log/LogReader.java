@@ -245,24 +245,40 @@ final class LogReader {
         long[] positions = plan.points().positions();
         List<LogEntry> entries = new ArrayList<>();
         long bytes = 0;
+        long readEnd = 0;
+        Path path = null;
         for (int point = 0; point < indexes.length; point++) {
             long sequence = SparseIndex.sequence(positions[point]);
-            long offset = SparseIndex.offset(positions[point]);
-            long end = point + 1 < indexes.length ? indexes[point + 1] : plan.to() + 1;
-            Path path = options.directory().resolve(LogFormat.fileName(sequence));
+            long first = SparseIndex.offset(positions[point]);
+            int count = (int) ((point + 1 < indexes.length ? indexes[point + 1] : plan.to() + 1) - indexes[point]);
+            int skipped = (int) Math.max(0, plan.from() - indexes[point]);
+            EntryLocations locations = plan.points().locations(point, log.locations());
+            if (path == null || sequence != SparseIndex.sequence(positions[point - 1])) {
+                path = options.directory().resolve(LogFormat.fileName(sequence));
+            }
             try {
                 window.open(file(sequence, path));
-                for (long index = indexes[point]; index < end; index++) {
-                    offset = seek(plan.groupId(), sequence, path, offset);
-                    if (index >= plan.from()) {
-                        LogEntry entry = entry(sequence, path, offset, plan, index);
+                long offset = first;
+                for (int i = locations == null ? 0 : skipped; i < count; i++) {
+                    if (locations == null) {
+                        offset = seek(plan.groupId(), sequence, path, offset);
+                    } else {
+                        offset = first + locations.start(i);
+                        if (offset >= readEnd || i == skipped) {
+                            readEnd = first + locations.endOfRead(i, count);
+                            window.readAheadTo(readEnd);
+                        }
+                    }
+                    long next = offset + length(path, offset);
+                    if (i >= skipped) {
+                        LogEntry entry = entry(sequence, path, offset, plan, indexes[point] + i);
                         bytes += entry.payload().length;
                         if (bytes > maxBytes && !entries.isEmpty()) {
                             return entries;
                         }
                         entries.add(entry);
                     }
-                    offset += length(path, offset);
+                    offset = next;
                 }
             } catch (IOException e) {
                 throw new LogIoException(path, "reading", e);
@@ -271,7 +287,7 @@ final class LogReader {
         return entries;
     }
 
-    /** Returns the offset of the group's next entry at or after {@code offset}. */
+    /** Scans the segment for the group's next entry at or after {@code offset}, and returns that entry's offset. */
     private long seek(int groupId, long sequence, Path path, long offset) throws IOException {
         long at = offset;
         while (true) {
@@ -314,6 +330,9 @@ final class LogReader {
         int expectedCrc = buffer.getInt(record);
         int length = buffer.getInt(record + 4);
         byte kindCode = buffer.get(record + 9);
+        if (buffer.get(record + 8) != LogFormat.RECORD_ENTRY || buffer.getInt(record + 12) != plan.groupId()) {
+            throw corrupt(path, offset, "the record is not entry " + index + " of " + GroupName.of(plan.groupId()));
+        }
         long foundIndex = buffer.getLong(record + 16);
         long term = buffer.getLong(record + 24);
         if (foundIndex != index || term != plan.terms().termAt(index)) {

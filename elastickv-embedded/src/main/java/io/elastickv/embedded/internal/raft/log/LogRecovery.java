@@ -48,6 +48,7 @@ final class LogRecovery {
     private final NodeLogOptions options;
     private final String bootId;
     private final SegmentFiles files;
+    private final LocationStore locations;
     private final IntFunction<GroupLog> groups;
     private final FrameScanner scanner;
     private final CRC32C crc = new CRC32C();
@@ -61,10 +62,16 @@ final class LogRecovery {
      * @param bootId the identifier of the operating system's current boot, or an empty string if it is unknown
      * @param groups returns the initially empty log of the group with the given ID
      */
-    LogRecovery(NodeLogOptions options, String bootId, SegmentFiles files, IntFunction<GroupLog> groups) {
+    LogRecovery(
+            NodeLogOptions options,
+            String bootId,
+            SegmentFiles files,
+            LocationStore locations,
+            IntFunction<GroupLog> groups) {
         this.options = options;
         this.bootId = bootId;
         this.files = files;
+        this.locations = locations;
         this.groups = groups;
         scanner = new FrameScanner(options.bufferBytes());
     }
@@ -97,7 +104,11 @@ final class LogRecovery {
             files.release(files.start());
             return writer;
         } catch (IOException e) {
+            locations.deleteFile();
             throw new LogIoException(options.directory(), "opening", e);
+        } catch (RuntimeException | Error e) {
+            locations.deleteFile();
+            throw e;
         }
     }
 
@@ -132,6 +143,7 @@ final class LogRecovery {
         try (NodeFile file = options.files().openForReading(path)) {
             FileWindow window = scanner.window();
             window.open(file);
+            window.readAheadTo(LogFormat.SEGMENT_HEADER_USED);
             int index = window.find(0, LogFormat.SEGMENT_HEADER_USED);
             header = index < 0
                     ? null
@@ -162,7 +174,8 @@ final class LogRecovery {
                             scanner.problemOffset(),
                             scanner.problem() + "; the segment's frames end at " + end);
                 }
-                replay.apply(scanner.window(), segment.path, segment.header.sequence(), at, scanner.frameEnd());
+                replay.apply(scanner, segment.path, segment.header.sequence(), at);
+                locations.spill();
                 at = scanner.frameEnd();
             }
         } catch (IOException e) {
@@ -183,7 +196,8 @@ final class LogRecovery {
             long at = LogFormat.SEGMENT_HEADER_BYTES;
             long lastBarrier = at;
             while (scanner.check(at)) {
-                replay.apply(scanner.window(), segment.path, segment.header.sequence(), at, scanner.frameEnd());
+                replay.apply(scanner, segment.path, segment.header.sequence(), at);
+                locations.spill();
                 lastBarrier = scanner.isBarrier() ? at : lastBarrier;
                 at = scanner.frameEnd();
             }

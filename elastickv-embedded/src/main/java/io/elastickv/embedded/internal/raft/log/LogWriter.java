@@ -302,6 +302,7 @@ final class LogWriter implements Runnable {
         take();
         commit();
         free();
+        log.locations().spill();
     }
 
     private void free() {
@@ -361,6 +362,7 @@ final class LogWriter implements Runnable {
     }
 
     private void closeSegments() {
+        log.locations().deleteFile();
         try {
             segments.close();
         } catch (IOException e) {

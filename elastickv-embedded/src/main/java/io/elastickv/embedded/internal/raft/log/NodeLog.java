@@ -46,6 +46,7 @@ public final class NodeLog implements AutoCloseable {
     private volatile Consumer<Throwable> failureListener = cause -> {};
     private final AtomicBoolean closed = new AtomicBoolean();
     private final SegmentFiles files;
+    private final LocationStore locations;
     private final LogReader reader;
     private final LogWriter writer;
 
@@ -53,7 +54,8 @@ public final class NodeLog implements AutoCloseable {
         this.options = options;
         String bootId = options.bootId().get();
         files = new SegmentFiles(options);
-        LogRecovery recovery = new LogRecovery(options, bootId, files, this::group);
+        locations = new LocationStore(options);
+        LogRecovery recovery = new LogRecovery(options, bootId, files, locations, this::group);
         SegmentWriter segments = recovery.run();
         boolean fsync = options.durability() == Durability.FSYNC;
         byte code = fsync ? LogFormat.MARK_OPENED_FSYNC : LogFormat.MARK_OPENED_MEMORY;
@@ -334,6 +336,10 @@ public final class NodeLog implements AutoCloseable {
      */
     long salt(long sequence) {
         return files.salt(sequence);
+    }
+
+    LocationStore locations() {
+        return locations;
     }
 
     LogReader reader() {

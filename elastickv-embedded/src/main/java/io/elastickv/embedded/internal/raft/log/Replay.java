@@ -73,45 +73,44 @@ final class Replay {
     }
 
     /**
-     * Applies the records of a frame that has been validated.
+     * Applies the records of the frame that {@code frame} has just validated.
      *
      * @param at the offset at which the frame begins
-     * @param end the offset at which the frame ends
      * @throws LogFormatException if a record has an unknown kind
      */
-    void apply(FileWindow window, Path path, long sequence, long at, long end) throws IOException {
+    void apply(FrameScanner frame, Path path, long sequence, long at) throws IOException {
         long record = at + LogFormat.FRAME_HEADER_BYTES;
-        while (record < end) {
-            int header = window.find(record, LogFormat.RECORD_HEADER_BYTES);
-            int length = window.buffer().getInt(header + 4);
-            byte kind = window.buffer().get(header + 8);
+        for (int header = 0; record < frame.frameEnd(); header += LogFormat.RECORD_HEADER_BYTES) {
+            int length = frame.headers().getInt(header + 4);
+            byte kind = frame.headers().get(header + 8);
             if (kind == LogFormat.RECORD_START || kind == LogFormat.RECORD_MARK) {
-                node(window, path, record, header, kind, length);
+                node(frame, path, record, header, kind, length);
             } else {
-                group(window, path, sequence, record, header, kind, length);
+                group(frame, path, sequence, record, header, kind, length);
             }
             record += LogFormat.recordBytes(length);
         }
     }
 
-    private void node(FileWindow window, Path path, long record, int header, byte kind, int length) throws IOException {
+    private void node(FrameScanner frame, Path path, long record, int header, byte kind, int length)
+            throws IOException {
         if (kind == LogFormat.RECORD_START) {
-            start = Math.max(start, window.buffer().getLong(header + 16));
+            start = Math.max(start, frame.headers().getLong(header + 16));
             return;
         }
-        byte code = window.buffer().get(header + 9);
+        byte code = frame.headers().get(header + 9);
         if (code < LogFormat.MARK_OPENED_FSYNC || code > LogFormat.MARK_CONTINUED) {
             throw new LogFormatException(path, "the mark at offset " + record + " is of the unknown kind " + code);
         }
         mark = code;
         if (code == LogFormat.MARK_OPENED_FSYNC || code == LogFormat.MARK_OPENED_MEMORY) {
-            bootId = new String(payload(window, record, length), StandardCharsets.UTF_8);
+            bootId = new String(payload(frame, record, length), StandardCharsets.UTF_8);
         }
     }
 
-    private void group(FileWindow window, Path path, long sequence, long record, int header, byte kind, int length)
+    private void group(FrameScanner frame, Path path, long sequence, long record, int header, byte kind, int length)
             throws IOException {
-        ByteBuffer buffer = window.buffer();
+        ByteBuffer buffer = frame.headers();
         byte code = buffer.get(header + 9);
         GroupLog group = group(buffer.getInt(header + 12));
         long index = buffer.getLong(header + 16);
@@ -123,12 +122,12 @@ final class Replay {
                 EntryKind entryKind = entryKind(path, record, code);
                 refusal = group.appended(index, term, position, LogFormat.recordBytes(length));
                 if (entryKind == EntryKind.CONFIGURATION) {
-                    group.configured(new LogEntry(index, term, entryKind, payload(window, record, length)));
+                    group.configured(new LogEntry(index, term, entryKind, payload(frame, record, length)));
                 }
             }
             case LogFormat.RECORD_HARD_STATE -> {
                 String vote = code == LogFormat.VOTE_PRESENT
-                        ? new String(payload(window, record, length), StandardCharsets.UTF_8)
+                        ? new String(payload(frame, record, length), StandardCharsets.UTF_8)
                         : null;
                 refusal = group.persisted(new HardState(term, vote), position);
             }
@@ -168,9 +167,9 @@ final class Replay {
         return group;
     }
 
-    private static byte[] payload(FileWindow window, long record, int length) throws IOException {
+    private static byte[] payload(FrameScanner frame, long record, int length) throws IOException {
         byte[] payload = new byte[length];
-        window.copy(record + LogFormat.RECORD_HEADER_BYTES, payload);
+        frame.window().copy(record + LogFormat.RECORD_HEADER_BYTES, payload);
         return payload;
     }
 

@@ -118,6 +118,8 @@ final class SegmentFiles {
                 }
             } else if (LogFormat.isSpare(name)) {
                 spares.add(path);
+            } else if (name.equals(LocationStore.FILE_NAME)) {
+                files.delete(path); // A process that was killed has left the file behind.
             } else {
                 LOG.warn("ignoring {} because it is not a file of the write-ahead log", path);
             }

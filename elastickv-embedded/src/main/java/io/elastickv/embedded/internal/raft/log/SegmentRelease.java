@@ -94,6 +94,7 @@ final class SegmentRelease {
         try {
             files.release(start);
             log.reader().forget(start);
+            log.locations().release(start);
         } catch (Throwable e) {
             log.poison(e);
         }

@@ -1,12 +1,14 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Maps some of a group's entries to their positions in the log. Each indexed entry is called a <em>point</em> and takes
- * 16 bytes. A reader finds any other entry by scanning forward from the preceding point. This class is not thread-safe.
+ * 24 bytes. The exact locations of the entries between two points are kept in the {@link LocationStore}. If those
+ * locations are unavailable, a reader scans forward from the preceding point. This class is not thread-safe.
  *
- * <p>A new entry is indexed as soon as one of these amounts has been written since the previous indexed entry: 64
+ * <p>A new entry is indexed as soon as one of these amounts has been written since the previous indexed entry: 128
  * entries of this group, 64 KiB of this group's records, or 4 MiB of the log that all groups share.
  *
  * <p>Two kinds of entries are always indexed: the group's first entry in each segment file, and any entry that replaces
@@ -15,7 +17,7 @@ import java.util.Arrays;
  */
 final class SparseIndex {
 
-    static final int ENTRIES_PER_POINT = 64;
+    static final int ENTRIES_PER_POINT = 128;
     static final int OWN_BYTES_PER_POINT = 64 << 10;
     static final int LOG_BYTES_PER_POINT = 4 << 20;
 
@@ -28,8 +30,20 @@ final class SparseIndex {
 
     private long[] indexes = new long[4];
     private long[] positions = new long[4];
+
+    /** For each point, the handle of its entries' locations in {@link #store}. */
+    private long[] handles = new long[4];
+
     private int size;
     private long bytesSincePoint;
+    private final LocationStore store;
+
+    /** The locations of the last point's entries. Empty if those locations are already in {@link #store}. */
+    private final EntryLocations.Builder newest = new EntryLocations.Builder();
+
+    SparseIndex(LocationStore store) {
+        this.store = store;
+    }
 
     static long position(long sequence, long offset) {
         return sequence << OFFSET_BITS | offset;
@@ -51,26 +65,41 @@ final class SparseIndex {
         if (replaces) {
             while (size > 0 && indexes[size - 1] >= index) {
                 size--;
+                newest.clear();
             }
         }
         if (replaces
-                || size == 0
+                || newest.isEmpty()
                 || index - indexes[size - 1] >= ENTRIES_PER_POINT
                 || bytesSincePoint >= OWN_BYTES_PER_POINT
                 || sequence(position) != sequence(positions[size - 1])
                 || position - positions[size - 1] >= LOG_BYTES_PER_POINT) {
-            if (size == indexes.length) {
-                int capacity = size + (size >> 1);
-                long[] moreIndexes = Arrays.copyOf(indexes, capacity);
-                positions = Arrays.copyOf(positions, capacity);
-                indexes = moreIndexes; // Assigned last, so that an OutOfMemoryError changes neither array.
+            if (!newest.isEmpty()) {
+                handles[size - 1] = store.add(newest.toBytes(), sequence(positions[size - 1]));
+                newest.clear();
             }
+            if (size == indexes.length) {
+                resize(0, size + (size >> 1));
+            }
+            newest.add(position, bytes);
             indexes[size] = index;
             positions[size] = position;
             size++;
             bytesSincePoint = 0;
+        } else {
+            newest.add(position, bytes);
         }
         bytesSincePoint += bytes;
+    }
+
+    /** Keeps the points from {@code from} onward. An {@link OutOfMemoryError} leaves the index unchanged. */
+    private void resize(int from, int capacity) {
+        long[] newIndexes = Arrays.copyOfRange(indexes, from, from + capacity);
+        long[] newPositions = Arrays.copyOfRange(positions, from, from + capacity);
+        handles = Arrays.copyOfRange(handles, from, from + capacity);
+        indexes = newIndexes;
+        positions = newPositions;
+        size -= from;
     }
 
     /**
@@ -81,17 +110,14 @@ final class SparseIndex {
         int drop = floor(index);
         if (drop > 0) {
             int left = size - drop;
-            int capacity = Math.max(4, left + (left >> 1));
-            long[] leftIndexes = Arrays.copyOf(Arrays.copyOfRange(indexes, drop, size), capacity);
-            positions = Arrays.copyOf(Arrays.copyOfRange(positions, drop, size), capacity);
-            indexes = leftIndexes; // Assigned last, so that an OutOfMemoryError changes neither array.
-            size = left;
+            resize(drop, Math.max(4, left + (left >> 1)));
         }
     }
 
     void clear() {
         size = 0;
         bytesSincePoint = 0;
+        newest.clear();
     }
 
     /** Returns the segment that contains the entry at {@code index}. The group must have an entry at that index. */
@@ -111,7 +137,11 @@ final class SparseIndex {
     Points points(long from, long to) {
         int first = floor(from);
         int end = floor(to) + 1;
-        return new Points(Arrays.copyOfRange(indexes, first, end), Arrays.copyOfRange(positions, first, end));
+        return new Points(
+                Arrays.copyOfRange(indexes, first, end),
+                Arrays.copyOfRange(positions, first, end),
+                Arrays.copyOfRange(handles, first, end),
+                end == size && !newest.isEmpty() ? newest.toBytes() : null);
     }
 
     private int floor(long index) {
@@ -119,7 +149,19 @@ final class SparseIndex {
         return found >= 0 ? found : -found - 2;
     }
 
-    /** A copy of a range of the index. */
+    /**
+     * A copy of a range of the index.
+     *
+     * @param newest the locations of the last point's entries, or null if they are in the {@link LocationStore}
+     */
     @SuppressWarnings("ArrayRecordComponent")
-    record Points(long[] indexes, long[] positions) {}
+    record Points(long[] indexes, long[] positions, long[] handles, byte @Nullable [] newest) {
+
+        /** Returns the locations of a point's entries, or null if they are not available. May read a file. */
+        @Nullable
+        EntryLocations locations(int point, LocationStore store) {
+            byte[] encoded = point == handles.length - 1 && newest != null ? newest : store.get(handles[point]);
+            return encoded == null ? null : new EntryLocations(encoded);
+        }
+    }
 }

@@ -314,7 +314,7 @@ class NodeLogTest {
             }
             assertThat(last.awaitDurable()).isTrue();
             for (int group = 0; group < 4; group++) {
-                assertThat(log.group(group).indexPoints() * 16.0 / count).isLessThan(0.3);
+                assertThat(log.group(group).indexPoints() * 24.0 / count).isLessThan(0.3);
             }
             assertThat(log.group(3).readNow(count - 1, count, 2, 1000)).hasSize(2);
         }

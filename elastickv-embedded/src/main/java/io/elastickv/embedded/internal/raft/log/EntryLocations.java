@@ -1,0 +1,99 @@
+package io.elastickv.embedded.internal.raft.log;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * The exact locations of consecutive entries of one group within one segment file. A location is an offset, relative to
+ * the first of the entries, and a length. A {@link Builder} encodes a location in about three bytes.
+ */
+final class EntryLocations {
+
+    /**
+     * Two entries are read with one system call if at most this many bytes lie between them. The value covers a frame
+     * header and a commit record, which separate the entries of a group that has the log to itself.
+     */
+    private static final int MAX_GAP_BYTES = 128;
+
+    private final long[] starts = new long[SparseIndex.ENTRIES_PER_POINT];
+    private final long[] ends = new long[SparseIndex.ENTRIES_PER_POINT];
+
+    /** Decodes the result of {@link Builder#toBytes}. */
+    EntryLocations(byte[] encoded) {
+        ByteBuffer in = ByteBuffer.wrap(encoded);
+        long end = 0;
+        for (int i = 0; in.hasRemaining(); i++) {
+            starts[i] = end + getLength(in);
+            end = starts[i] + getLength(in);
+            ends[i] = end;
+        }
+    }
+
+    /** Returns the distance in bytes from the first entry to entry number {@code entry}. */
+    long start(int entry) {
+        return starts[entry];
+    }
+
+    /**
+     * Returns the distance in bytes from the first entry to the end of a read that starts at entry number
+     * {@code entry}. The read includes the entries before number {@code limit} that follow without a large gap.
+     */
+    long endOfRead(int entry, int limit) {
+        int last = entry;
+        while (last + 1 < limit && starts[last + 1] - ends[last] <= MAX_GAP_BYTES) {
+            last++;
+        }
+        return ends[last];
+    }
+
+    private static long getLength(ByteBuffer in) {
+        long units = 0;
+        for (int shift = 0; ; shift += 7) {
+            byte next = in.get();
+            units |= (long) (next & 0x7f) << shift;
+            if (next >= 0) {
+                return units * LogFormat.ALIGNMENT;
+            }
+        }
+    }
+
+    /** Collects locations. Each is stored as two varints: the gap after the previous entry, and the length. */
+    static final class Builder {
+
+        private static final int MAX_LOCATION_BYTES = 20;
+
+        private byte[] bytes = new byte[0];
+        private int length;
+        private long end;
+
+        boolean isEmpty() {
+            return length == 0;
+        }
+
+        /** Adds the next entry. An {@link OutOfMemoryError} leaves the builder unchanged. */
+        void add(long position, long recordBytes) {
+            if (bytes.length - length < MAX_LOCATION_BYTES) {
+                bytes = Arrays.copyOf(bytes, 2 * length + MAX_LOCATION_BYTES);
+            }
+            putLength(isEmpty() ? 0 : position - end);
+            putLength(recordBytes);
+            end = position + recordBytes;
+        }
+
+        byte[] toBytes() {
+            return Arrays.copyOf(bytes, length);
+        }
+
+        void clear() {
+            length = 0;
+        }
+
+        private void putLength(long value) {
+            long units = value / LogFormat.ALIGNMENT;
+            for (; units > 0x7f; units >>>= 7) {
+                bytes[length++] = (byte) (units | 0x80);
+            }
+            bytes[length++] = (byte) units;
+        }
+    }
+}
