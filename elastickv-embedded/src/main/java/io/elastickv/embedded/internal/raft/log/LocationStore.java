@@ -99,7 +99,7 @@ final class LocationStore {
         int offset = (int) (handle >>> LENGTH_BITS & (1 << OFFSET_BITS) - 1);
         long position;
         synchronized (this) {
-            Page page = pages.get(handle >>> LENGTH_BITS + OFFSET_BITS);
+            Page page = pages.get(handle >>> (LENGTH_BITS + OFFSET_BITS));
             if (page == null) {
                 return null;
             }
