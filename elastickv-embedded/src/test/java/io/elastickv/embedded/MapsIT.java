@@ -75,6 +75,10 @@ final class MapsIT extends ServicesFixture {
                     map -> map.computeIfPresent(key, (same, old) -> value),
                     map -> map.values().removeIf(one -> one == value),
                     map -> map.keySet().contains(key),
+                    map -> map.entrySet().contains(Map.entry(key, value)),
+                    map -> map.entrySet().contains(Map.entry(value, key)),
+                    map -> map.entrySet().remove(Map.entry(key, value)),
+                    Map::isEmpty,
                     HashMap::new);
             Function<ConcurrentMap<String, Long>, Object> call = calls.get(random.nextInt(calls.size()));
             assertThat(call.apply(view)).isEqualTo(call.apply(model));

@@ -16,7 +16,13 @@ import java.util.stream.Collectors;
  * has no more entries than that, the sample includes every entry. Not thread-safe.
  */
 final class AgeSample {
-    private static final int CAPACITY = 16_384;
+    static final int CAPACITY = 16_384;
+
+    /** Evenly spread keys deviate from their expected number by less than this fraction. */
+    private static final double MAX_DEVIATION = 0.05;
+
+    /** No slot holds more than this fraction of evenly spread keys. */
+    private static final double MAX_SLOT_SHARE = 0.01;
 
     /** Identifies when an entry was last written. */
     record Age(Period period, long version) {}
@@ -30,14 +36,20 @@ final class AgeSample {
     private final RandomGenerator random;
     private final List<Age> sample = new ArrayList<>();
     private long seen;
+    private int currentSlot = -1;
+    private long seenInCurrentSlot;
+    private long mostInOneSlot;
 
     AgeSample(RandomGenerator random) {
         this.random = random;
     }
 
-    /** Adds an entry by reservoir sampling. */
-    void add(Age age) {
+    /** Adds an entry by reservoir sampling. The entries of one slot must be added one after another. */
+    void add(int slot, Age age) {
         seen++;
+        seenInCurrentSlot = slot == currentSlot ? seenInCurrentSlot + 1 : 1;
+        currentSlot = slot;
+        mostInOneSlot = Math.max(mostInOneSlot, seenInCurrentSlot);
         if (sample.size() < CAPACITY) {
             sample.add(age);
             return;
@@ -49,12 +61,25 @@ final class AgeSample {
     }
 
     /**
-     * Returns a predicate that accepts approximately the {@code count} oldest entries. For writes on different shards,
-     * the order is known only if they fall into different time intervals of the {@link WriteTimeline}. If {@code count}
-     * covers only part of an interval, the predicate accepts the same fraction of each shard's writes in that interval,
-     * oldest first.
+     * Returns whether the entries added so far can stand for the whole map. They cannot if hash tags have put many
+     * related keys into one slot, whether or not that slot has been sampled.
+     *
+     * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
-    Predicate<Age> oldest(long count) {
+    boolean isSpreadEvenly(double expected) {
+        return Math.abs(seen - expected) <= MAX_DEVIATION * expected && mostInOneSlot <= MAX_SLOT_SHARE * seen;
+    }
+
+    /**
+     * Returns a predicate that accepts approximately the {@code count} oldest of {@code size} entries. For writes on
+     * different shards, the order is known only if they fall into different time intervals of the
+     * {@link WriteTimeline}. If {@code count} covers only part of an interval, the predicate accepts the same fraction
+     * of each shard's writes in that interval, oldest first.
+     */
+    Predicate<Age> oldest(long count, long size) {
+        if (sample.isEmpty()) {
+            return age -> false;
+        }
         List<Ranked> ranked = new ArrayList<>();
         for (List<Age> period :
                 sample.stream().collect(Collectors.groupingBy(Age::period)).values()) {
@@ -65,7 +90,7 @@ final class AgeSample {
         }
         ranked.sort(Comparator.<Ranked>comparingInt(entry -> entry.age.period.mark())
                 .thenComparingDouble(Ranked::rank));
-        List<Ranked> oldest = ranked.subList(0, (int) Math.ceil((double) count * sample.size() / seen));
+        List<Ranked> oldest = ranked.subList(0, (int) Math.ceil((double) count * sample.size() / size));
         Map<Period, Long> newestVersions = new HashMap<>();
         oldest.forEach(entry -> newestVersions.put(entry.age.period, entry.age.version));
         int lastMark = oldest.get(oldest.size() - 1).age.period.mark();

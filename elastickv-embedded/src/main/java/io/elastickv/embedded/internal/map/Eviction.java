@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -16,7 +17,9 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.map.AgeSample.Age;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.EntryPage;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -27,14 +30,23 @@ import java.util.function.Predicate;
 
 /**
  * Removes the oldest entries of a map that exceeds its maximum number of entries, until 90 % of that maximum remain. A
- * run reads the keys twice. The first pass samples the ages of the entries and chooses one age limit for the whole map.
- * The second pass deletes the entries that are older than the limit.
+ * run first samples the ages of the entries and chooses one age limit for the whole map. The run then lists the keys
+ * and deletes the entries that are older than the limit.
+ *
+ * <p>The shards have no index by age, so a run must list the keys to find the old entries. Because every run removes at
+ * least a tenth of the map, eviction lists a constant number of keys for each entry that it removes.
  *
  * <p>A call must not start until the future of the previous call has completed.
  */
 final class Eviction {
     private static final long LEASE_MILLIS = 10_000;
     private static final long RENEWAL_NANOS = 1_000_000_000L;
+
+    /** Limits the deletes in flight, which count toward the node's limit for the application's requests. */
+    private static final int DELETES_AT_A_TIME = 256;
+
+    /** The smallest share of the slots whose entries are sampled. */
+    private static final double LEAST_SAMPLED_SHARE = 1.0 / 16;
 
     private final Store store;
     private final MapPages pages;
@@ -75,15 +87,42 @@ final class Eviction {
                         : CompletableFuture.completedFuture(0L));
     }
 
+    /** Counts again before evicting, because another node may have evicted until just before the lock was acquired. */
     private CompletableFuture<Long> evict() {
-        AgeSample ages = new AgeSample(new SplittableRandom(ticket.id()));
-        return sumWhileLocked(page -> {
-                    page.entries().entrySet().forEach(entry -> ages.add(ageOf(entry)));
-                    return CompletableFuture.completedFuture(page.count());
-                })
+        return pages.count()
                 .thenCompose(size -> size <= maxEntries
                         ? CompletableFuture.completedFuture(0L)
-                        : delete(ages.oldest(size - keptEntries), size - keptEntries));
+                        : sample(size)
+                                .thenCompose(
+                                        ages -> delete(ages.oldest(size - keptEntries, size), size - keptEntries)));
+    }
+
+    /**
+     * Samples the ages of the entries. Keys without hash tags are spread evenly over the slots, so the first few slots
+     * of each shard are a random sample. The other slots are read only if the keys turn out to be spread unevenly.
+     */
+    private CompletableFuture<AgeSample> sample(long size) {
+        double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));
+        List<SlotRange> firstSlots = new ArrayList<>();
+        List<SlotRange> otherSlots = new ArrayList<>();
+        int sampledSlots = 0;
+        for (SlotRange owned : pages.slotsByShard()) {
+            int count = (int) Math.ceil(share * (owned.last() - owned.first() + 1));
+            sampledSlots += count;
+            firstSlots.add(new SlotRange(owned.first(), owned.first() + count - 1));
+            if (owned.first() + count <= owned.last()) {
+                otherSlots.add(new SlotRange(owned.first() + count, owned.last()));
+            }
+        }
+        double expected = (double) size * sampledSlots / KeySlot.COUNT;
+        AgeSample ages = new AgeSample(new SplittableRandom(ticket.id()));
+        Function<EntryPage, CompletableFuture<Long>> add = page -> {
+            page.entries().entrySet().forEach(entry -> ages.add(KeySlot.of(entry.getKey()), ageOf(entry)));
+            return CompletableFuture.completedFuture(page.count());
+        };
+        return sumWhileLocked(firstSlots, add)
+                .thenCompose(read -> sumWhileLocked(ages.isSpreadEvenly(expected) ? List.of() : otherSlots, add))
+                .thenApply(read -> ages);
     }
 
     /**
@@ -92,22 +131,31 @@ final class Eviction {
      */
     private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit) {
         AtomicLong remaining = new AtomicLong(limit);
-        return sumWhileLocked(page -> {
+        return sumWhileLocked(pages.slotsByShard(), page -> {
             var victims = page.entries().entrySet().stream()
                     .filter(entry -> isOld.test(ageOf(entry)))
                     .sorted(Comparator.comparingLong(entry -> entry.getValue().version()))
                     .limit(remaining.get())
                     .toList();
             remaining.addAndGet(-victims.size());
-            return Futures.all(victims.stream()
-                            .map(victim -> store.async()
-                                    .delete(
-                                            victim.getKey(),
-                                            Condition.versionIs(
-                                                    victim.getValue().version()))))
-                    .thenApply(results ->
-                            results.stream().filter(WriteResult::applied).count());
+            return deleteIfUnchanged(victims);
         });
+    }
+
+    private CompletableFuture<Long> deleteIfUnchanged(List<Map.Entry<Bytes, VersionedValue>> victims) {
+        if (victims.isEmpty()) {
+            return CompletableFuture.completedFuture(0L);
+        }
+        int end = Math.min(DELETES_AT_A_TIME, victims.size());
+        return Futures.all(victims.subList(0, end).stream().map(this::deleteIfUnchanged))
+                .thenCompose(results -> deleteIfUnchanged(victims.subList(end, victims.size()))
+                        .thenApply(later -> later
+                                + results.stream().filter(WriteResult::applied).count()));
+    }
+
+    private CompletableFuture<WriteResult> deleteIfUnchanged(Map.Entry<Bytes, VersionedValue> victim) {
+        return store.async()
+                .delete(victim.getKey(), Condition.versionIs(victim.getValue().version()));
     }
 
     private Age ageOf(Map.Entry<Bytes, VersionedValue> entry) {
@@ -116,11 +164,13 @@ final class Eviction {
     }
 
     /**
-     * Applies {@code action} to each page of keys and returns the sum of the results. Renews the lease of the
-     * cluster-wide eviction lock along the way, and skips the remaining pages if the lock is lost.
+     * Applies {@code action} to each page of keys in the slots and returns the sum of the results. Renews the lease of
+     * the cluster-wide eviction lock along the way, and skips the remaining pages if the lock is lost.
      */
-    private CompletableFuture<Long> sumWhileLocked(Function<EntryPage, CompletableFuture<Long>> action) {
+    private CompletableFuture<Long> sumWhileLocked(
+            List<SlotRange> slots, Function<EntryPage, CompletableFuture<Long>> action) {
         return pages.sum(
+                slots,
                 Detail.KEYS,
                 page -> System.nanoTime() - renewedNanos < RENEWAL_NANOS
                         ? action.apply(page)

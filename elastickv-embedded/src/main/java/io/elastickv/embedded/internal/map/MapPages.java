@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.watch.EntryPage;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +21,18 @@ final class MapPages {
         this.prefix = prefix;
     }
 
+    /** Returns all slots in order, divided into ranges that each belong to one shard as far as this node knows. */
+    List<SlotRange> slotsByShard() {
+        return store.byOwner(0, KeySlot.COUNT - 1);
+    }
+
     /**
-     * Counts the entries. The requests go to all shards in parallel, because a page that holds only a count is small.
+     * Counts the entries by asking all shards in parallel. A shard answers from its counters with a single page. More
+     * pages follow if the shard has been split, or if the answering node runs the previous release, which counts at
+     * most 100,000 entries per page.
      */
     CompletableFuture<Long> count() {
-        return Futures.all(store.byOwner(0, KeySlot.COUNT - 1).stream()
+        return Futures.all(slotsByShard().stream()
                         .map(slots -> sum(
                                 EntryPage.ofMap(prefix, Detail.COUNT, slots),
                                 page -> CompletableFuture.completedFuture(page.count()),
@@ -34,6 +43,16 @@ final class MapPages {
     /** Applies {@code each} to one page after another and returns the sum of the results. */
     CompletableFuture<Long> sum(Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
         return sum(EntryPage.ofMap(prefix, detail), each, 0);
+    }
+
+    /** Applies {@code each} to the pages of the given slots, one after another, and returns the sum of the results. */
+    CompletableFuture<Long> sum(
+            List<SlotRange> slots, Detail detail, Function<EntryPage, CompletableFuture<Long>> each) {
+        CompletableFuture<Long> total = CompletableFuture.completedFuture(0L);
+        for (SlotRange range : slots) {
+            total = total.thenCompose(before -> sum(EntryPage.ofMap(prefix, detail, range), each, before));
+        }
+        return total;
     }
 
     private CompletableFuture<Long> sum(

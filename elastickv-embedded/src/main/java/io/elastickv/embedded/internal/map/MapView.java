@@ -14,6 +14,7 @@ import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,12 +34,6 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     @Override
     public int size() {
         return (int) Math.min(map.size(), Integer.MAX_VALUE);
-    }
-
-    /** Reads only up to the first entry. The inherited method would count all entries. */
-    @Override
-    public boolean isEmpty() {
-        return !map.entries().iterator().hasNext();
     }
 
     @Override
@@ -169,7 +164,29 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
                 map.put(getKey(), value);
                 return super.setValue(value);
             }
-        });
+        }) {
+            @Override
+            public boolean contains(Object other) {
+                return testEntry(other, (key, value) -> Objects.deepEquals(get(key), value));
+            }
+
+            @Override
+            public boolean remove(Object other) {
+                return testEntry(other, MapView.this::remove);
+            }
+        };
+    }
+
+    /** Applies a test to the key and value of an entry. Returns false for an object that this map cannot contain. */
+    private static boolean testEntry(Object other, BiPredicate<Object, Object> test) {
+        try {
+            return other instanceof Entry<?, ?> entry
+                    && entry.getKey() != null
+                    && entry.getValue() != null
+                    && test.test(entry.getKey(), entry.getValue());
+        } catch (ClassCastException keyOfAnotherType) {
+            return false;
+        }
     }
 
     private class View<T> extends AbstractSet<T> {
@@ -182,6 +199,11 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         @Override
         public int size() {
             return MapView.this.size();
+        }
+
+        @Override
+        public void clear() {
+            map.clear();
         }
 
         /** Reports an unknown size, because other callers may change the map while a stream runs. */

@@ -4,11 +4,13 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Store;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the maximum size of one map. Each node that writes to the map has its own instance. Soon after this node
- * writes, the instance counts the map's entries and starts eviction if necessary. It delays writers that add entries
- * faster than eviction removes them. Between two counts, it assumes that each write has added an entry. Thread-safe.
+ * Enforces the maximum size of one map. Each node that writes to the map has its own instance. After this node writes,
+ * the instance reads the map's size from the shards' counters and starts eviction if necessary. The more room the map
+ * has left, the less often the size is read. Between two counts, the instance assumes that each write has added an
+ * entry. The instance delays writers that add entries faster than eviction removes them. Thread-safe.
  */
 final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
@@ -20,23 +22,35 @@ final class SizeKeeper {
      */
     private static final long LEAST_SLACK = 1_000;
 
-    private static final long LEAST_PAUSE_NANOS = 100_000_000L;
-    private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
+    /**
+     * The map's entries are counted early once this node may have used one in this many of the free entries. The other
+     * free entries are left for the writes of other nodes, which this node sees only when it counts.
+     */
+    private static final int WRITING_NODES = 8;
+
+    /**
+     * The map's entries are counted at least this often while this node writes as many entries as the map can hold.
+     * Each count also marks the {@link WriteTimeline}, which eviction needs to compare the ages of entries.
+     */
+    private static final int COUNTS_PER_FILL = 64;
 
     /** The minimum pause between two counts of the map's entries while another node is evicting. */
     private static final long WAITING_PAUSE_NANOS = 10_000_000L;
 
-    /**
-     * Determines the pause after a count of the map's entries: the time that the count took is multiplied by this
-     * factor.
-     */
-    private static final int PAUSES = 9;
+    /** How soon the map's entries must be counted. The constants are ordered from the least to the most urgent. */
+    private enum Urgency {
+        /** This node has written too little to have filled the map. */
+        LOW(2_000_000_000L),
+        /** The map may be full. */
+        NORMAL(100_000_000L),
+        /** Writers will soon have to wait, unless a count shows that the map is smaller than estimated. */
+        HIGH(0);
 
-    private enum State {
-        IDLE,
-        PAUSING,
-        HURRYING,
-        LOOKING
+        final long pauseNanos;
+
+        Urgency(long pauseNanos) {
+            this.pauseNanos = pauseNanos;
+        }
     }
 
     private final Store store;
@@ -47,12 +61,23 @@ final class SizeKeeper {
     /** The number of entries by which the map may exceed its maximum size before writers on this node must wait. */
     private final long slack;
 
-    // Guarded by this.
-    private State state = State.IDLE;
+    // The remaining fields are guarded by this.
+
+    /** The urgency with which the next count was scheduled, or null if no count is due. */
+    private @Nullable Urgency scheduled;
+
+    private boolean counting;
     private Runnable cancelPause = () -> {};
-    private long pauseNanos = LEAST_PAUSE_NANOS;
+
+    /** The number of entries that this node has written since the last count began. */
     private long uncounted;
+
+    /** The number of entries above the maximum size that remained after the last count and eviction. */
     private long excess;
+
+    /** The number of entries that the map had room for at the last count, or 0 before the first count. */
+    private long free;
+
     private boolean failing;
     private CompletableFuture<Boolean> room = new CompletableFuture<>();
 
@@ -70,19 +95,17 @@ final class SizeKeeper {
      */
     synchronized CompletableFuture<Boolean> written(int entries) {
         uncounted += entries;
-        if (state == State.IDLE || (state == State.PAUSING && isUrgent())) {
-            lookLater(0);
+        if (!counting && (scheduled == null || urgency().compareTo(scheduled) > 0)) {
+            countLater(0);
         }
         return isFull() ? room : ROOM;
     }
 
-    /**
-     * Returns whether the map's entries should be counted at once. This is the case when the map is estimated to exceed
-     * its maximum size by half of {@link #slack}. Writers must wait only at the full {@code slack}, so an early count
-     * can spare them the wait if the estimate was too high.
-     */
-    private boolean isUrgent() {
-        return !failing && excess + uncounted >= slack / 2;
+    private Urgency urgency() {
+        if (!failing && excess + uncounted >= slack / 2) {
+            return Urgency.HIGH;
+        }
+        return uncounted >= Math.min(free / WRITING_NODES, maxEntries / COUNTS_PER_FILL) ? Urgency.NORMAL : Urgency.LOW;
     }
 
     /**
@@ -93,55 +116,58 @@ final class SizeKeeper {
         return !failing && excess + uncounted >= slack;
     }
 
-    private void lookLater(long urgentPauseNanos) {
+    private void countLater(long leastPauseNanos) {
         cancelPause.run();
         if (!store.hasEnded()) {
-            state = isUrgent() ? State.HURRYING : State.PAUSING;
-            cancelPause = store.after(isUrgent() ? urgentPauseNanos : pauseNanos, this::look);
+            scheduled = urgency();
+            cancelPause = store.after(Math.max(leastPauseNanos, scheduled.pauseNanos), this::countAndEvict);
         }
     }
 
-    private void look() {
-        long counted;
+    private void countAndEvict() {
+        long countedWrites;
         synchronized (this) {
-            if (state == State.LOOKING) {
-                return; // A count is already running. This call comes from a timer that was cancelled too late.
+            if (counting) {
+                return; // This call comes from a timer that was cancelled too late.
             }
-            state = State.LOOKING;
-            counted = uncounted;
+            counting = true;
+            countedWrites = uncounted;
         }
         long beganNanos = System.nanoTime();
-        CompletableFuture<Look> look = eviction.measure().thenCompose(size -> {
+        CompletableFuture<Outcome> outcome = eviction.measure().thenCompose(size -> {
             long tookNanos = System.nanoTime() - beganNanos;
             return (size <= maxEntries ? CompletableFuture.completedFuture(0L) : eviction.run())
-                    .thenApply(removed -> new Look(size, removed, tookNanos));
+                    .thenApply(removed -> new Outcome(size, removed, tookNanos));
         });
-        Futures.consume(look, done -> looked(counted, done).complete(true), failure -> failed().complete(true));
+        Futures.consume(
+                outcome, done -> counted(countedWrites, done).complete(true), failure -> failed().complete(true));
     }
 
-    private record Look(long size, long removed, long countNanos) {}
+    private record Outcome(long size, long removed, long countNanos) {}
 
     /**
      * Records the result of counting the map's entries. Returns a future that the caller must complete, after releasing
      * this object's monitor, to wake the waiting writers.
      */
-    private synchronized CompletableFuture<Boolean> looked(long counted, Look look) {
+    private synchronized CompletableFuture<Boolean> counted(long countedWrites, Outcome outcome) {
+        counting = false;
         failing = false;
-        uncounted -= counted;
-        excess = Math.max(0, look.size - look.removed - maxEntries);
-        pauseNanos = Math.min(LONGEST_PAUSE_NANOS, Math.max(LEAST_PAUSE_NANOS, PAUSES * look.countNanos));
-        if (look.size > maxEntries || uncounted > 0) {
-            lookLater(excess > 0 && look.removed == 0 ? Math.max(WAITING_PAUSE_NANOS, look.countNanos) : 0);
+        uncounted -= countedWrites;
+        excess = Math.max(0, outcome.size - outcome.removed - maxEntries);
+        free = Math.max(0, maxEntries - outcome.size);
+        if (outcome.size > maxEntries || uncounted > 0) {
+            countLater(excess > 0 && outcome.removed == 0 ? Math.max(WAITING_PAUSE_NANOS, outcome.countNanos) : 0);
         } else {
-            state = State.IDLE;
+            scheduled = null;
             onIdle.accept(this);
         }
         return isFull() ? ROOM : takeRoom();
     }
 
     private synchronized CompletableFuture<Boolean> failed() {
+        counting = false;
         failing = true;
-        lookLater(0);
+        countLater(0);
         return takeRoom();
     }
 

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,9 +131,20 @@ public record EntryPage(
         return (slot / bucketSlots + 1) * bucketSlots;
     }
 
-    /** Returns a reader for the first page of a map's entries. Each page comes from the key index of a single shard. */
+    /**
+     * Returns a reader for the first page of those entries of a map whose keys start with {@code prefix}. Each page
+     * comes from a single shard. If the prefix contains a whole hash tag, only the slot of that tag is read.
+     */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
-        return ofMap(prefix, detail, new SlotRange(0, KeySlot.COUNT - 1));
+        int slot = KeySlot.of(prefix);
+        return ofMap(
+                prefix, detail, hasHashTag(prefix) ? new SlotRange(slot, slot) : new SlotRange(0, KeySlot.COUNT - 1));
+    }
+
+    private static boolean hasHashTag(byte[] prefix) {
+        String text = new String(prefix, StandardCharsets.ISO_8859_1);
+        int open = text.indexOf('{');
+        return open >= 0 && text.indexOf('}', open) > open + 1;
     }
 
     /** Returns a reader for the first page of those entries of a map that are in the given slots. */

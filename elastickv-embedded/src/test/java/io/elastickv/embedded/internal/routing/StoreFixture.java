@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A store over two shards of one voter each, with everything real but the network, which there is none of. */
@@ -46,6 +47,10 @@ final class StoreFixture implements AutoCloseable {
     final Router router;
     final Store store;
     final Map<Integer, RpcHandler> handlers = new HashMap<>();
+
+    /** Counts the queries that the shards hand to a reader thread, such as those for a page or the size of a map. */
+    final AtomicInteger longReads = new AtomicInteger();
+
     private final ExecutorService callbacks = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "test-callbacks");
         thread.setDaemon(true);
@@ -138,7 +143,10 @@ final class StoreFixture implements AutoCloseable {
                     "n1",
                     StartingPoint.EMPTY);
             groups.add(group);
-            router.localAdded(id, new ShardEndpoint(group, machine, Runnable::run));
+            router.localAdded(id, new ShardEndpoint(group, machine, read -> {
+                longReads.incrementAndGet();
+                read.run();
+            }));
         }
         router.open(claims, id -> loop);
         loop.execute(() -> groups.forEach(group -> {
