@@ -63,6 +63,7 @@ final class MapsIT extends ServicesFixture {
         for (int i = 0; i < 500; i++) {
             String key = "k" + random.nextInt(4);
             long value = random.nextInt(3);
+            Object ofOtherTypes = Map.entry(value, key);
             List<Function<ConcurrentMap<String, Long>, Object>> calls = List.of(
                     map -> map.put(key, value),
                     map -> map.putIfAbsent(key, value),
@@ -76,7 +77,7 @@ final class MapsIT extends ServicesFixture {
                     map -> map.values().removeIf(one -> one == value),
                     map -> map.keySet().contains(key),
                     map -> map.entrySet().contains(Map.entry(key, value)),
-                    map -> map.entrySet().contains(Map.entry(value, key)),
+                    map -> map.entrySet().contains(ofOtherTypes),
                     map -> map.entrySet().remove(Map.entry(key, value)),
                     Map::isEmpty,
                     HashMap::new);
