@@ -69,9 +69,9 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
-     * Returns a watch for changes to all keys that start with a prefix. Whenever the watch has to deliver the current
-     * values of those keys, it scans the whole store. This happens, for example, when a subscriber needs changes that
-     * the store no longer keeps.
+     * Returns a watch for changes to all keys that start with a prefix. The watch sometimes has to deliver the current
+     * values of all those keys, for example when a subscriber needs changes that the store no longer keeps. Each such
+     * delivery scans the whole store.
      *
      * @param prefix the prefix of the keys to watch
      * @return the watch

@@ -14,14 +14,14 @@ public final class Limits {
 
     /**
      * The maximum total size, in bytes, of the keys and values in a batch, including those in its conditions (16 MiB).
-     * If an operation covers keys in several slots, the keys and values of each slot may have this total size. Each
-     * entry has a few bytes of overhead, so the effective limit may be lower for millions of very small entries.
+     * If an operation covers keys in several slots, the limit applies to each slot separately. Each entry has a few
+     * bytes of overhead, so the effective limit may be lower for millions of very small entries.
      */
     public static final int MAX_BATCH_BYTES = 16 * 1024 * 1024;
 
     /**
      * The maximum total size, in bytes, of the values that a batch returns (30 MiB). If a read covers keys in several
-     * slots, the values of each slot may have this total size.
+     * slots, the limit applies to each slot separately.
      */
     public static final int MAX_RESULT_BYTES = 30 * 1024 * 1024;
 

@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
  * guess.
  *
  * <p>A generated password can contain text such as <code>${x}</code> by chance. To avoid rejecting such a password,
- * text in placeholder syntax counts as a placeholder in only two cases: the name inside it looks like an ordinary word,
- * or the rest of the value has no unusual special characters.
+ * text in placeholder syntax counts as a placeholder in only two cases. Either the name inside it starts like an
+ * ordinary word, such as {@code secret}, or the rest of the password consists only of letters, digits, white space and
+ * a few common punctuation marks.
  */
 public final class Placeholders {
     private static final String NAME = "[A-Za-z_][\\w.-]*";

@@ -27,9 +27,10 @@ final class HashTagWarning {
     }
 
     /**
-     * Logs a warning if a JSON key has content other than punctuation outside its hash tag. The hash tag is the text
-     * between the first opening brace and the next closing brace, and it alone determines the key's slot. A JSON object
-     * without nested objects causes no warning, because its hash tag covers all its content.
+     * Logs a warning if part of a JSON key's content, other than punctuation, has no influence on the key's slot. The
+     * slot is determined only by the key's hash tag, which is the text between the first opening brace and the next
+     * closing brace. A JSON object without nested objects causes no warning, because its hash tag covers all its
+     * content.
      */
     void checkJson(byte[] key) {
         int open = indexOf(key, '{', 0);

@@ -20,9 +20,10 @@ import java.util.function.Supplier;
  *
  * <p>After encoding a value, a codec decodes it as a check, and throws {@link IllegalArgumentException} if that fails.
  *
- * <p>To use a codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. Otherwise,
- * bytes that happen to be braces can act as a hash tag and put many keys into one slot. Do not add the wrapper for an
- * existing map, because the keys written without it would no longer be found.
+ * <p>To use a codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. Otherwise, an
+ * encoded key may contain braces by chance. The bytes between the braces (the hash tag) then determine the key's slot
+ * on their own, which can put many keys into one slot. Do not add the wrapper for an existing map, because the keys
+ * written without it would no longer be found.
  */
 public final class KryoCodecs {
     private static final int FIRST_BUFFER_BYTES = 256;

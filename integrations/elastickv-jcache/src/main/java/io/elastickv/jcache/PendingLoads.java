@@ -78,9 +78,10 @@ final class PendingLoads {
      * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
      * key has already written the marker, the two loads share it.
      *
-     * <p>Only the load that owns a marker deletes it, and the deletion cancels the other loads of the key. If
-     * {@code replaces} is true, this load is meant to overwrite an existing entry, and takes over the ownership.
-     * Without that takeover, an earlier load that may have read older data could finish first and cancel this load.
+     * <p>Of the loads that share a key's marker, one is the owner. Only the owner deletes the marker when it finishes,
+     * and the deletion cancels the other loads. If {@code replaces} is true, this load is meant to overwrite an
+     * existing cache entry, so it makes itself the owner. If it did not, the previous owner, which may have read older
+     * data, could finish first and cancel this load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -103,9 +104,10 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // A node whose memory is full refuses to store the marker. Reads must still work on such a node, and so
-            // must entry processors that remove entries. Continue without a marker, which means that the loaded value
-            // is not cached. The empty token matches no stored marker.
+            // A node whose memory is full refuses to store the marker key that registers this load. Cache reads must
+            // still work on such a node, and so must entry processors that remove entries, so continue without a
+            // marker. The loaded value is then not cached. In place of the random token that a marker holds, the load
+            // gets an empty token, which matches no stored marker.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);

@@ -25,9 +25,9 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     public Bytes encode(T value) {
         Bytes bytes = encodeKey(value);
         try (var in = open(bytes)) {
-            // Disable the serial filter for this trial deserialization. That is safe because this process has just
-            // written the bytes. Passing this JVM's filter would also prove nothing, because the node that later reads
-            // the entry may have a different filter.
+            // Deserialize the bytes once to check that they are readable, with the serial filter disabled. That is safe
+            // because this process has just written the bytes. A check against this JVM's filter would prove nothing
+            // anyway, because the node that later reads the entry may have a different filter.
             in.setObjectInputFilter(info -> ObjectInputFilter.Status.ALLOWED);
             in.readObject();
         } catch (ClassNotFoundException e) {

@@ -187,10 +187,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // After a RESET, the watch delivers the cache's current entries, which are normally not passed to the listener.
-        // But if the listener was registered while the cluster was unavailable, this cache instance may have written
-        // entries before the watch started. The watch reports those writes only among the current entries, so pass on
-        // the entries that this cache instance wrote.
+        // After a RESET event, the watch delivers all current entries of the cache. These are normally not passed to
+        // the listener. The exception is a listener that was registered while the cluster was unavailable, so that its
+        // watch started late. Writes that this cache instance made before the watch started appear only among the
+        // current entries. For such a listener, pass on the current entries that this cache instance wrote.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -14,9 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The RPC messages between an exporting node and the shard leaders.
  *
- * <p>Every request is {@code version u8 | export i64 | shard i32 | argument i64 | key prefix}. Every response except
- * that to <i>end</i> starts with {@code version u8 | granted u8}. A refusal continues with {@code term i64 | leader
- * text | reason text}, where a text is a length in bytes (u16) followed by UTF-8.
+ * <p>Every request has the layout {@code version u8 | export i64 | shard i32 | argument i64 | key prefix}, where
+ * {@code export} identifies the export and the prefix selects the keys to export.
+ *
+ * <p>The response to an <i>end</i> request is empty. Every other response starts with {@code version u8 | granted u8}.
+ * If the request was refused, the response continues with {@code term i64 | leader text | reason text}, where a text is
+ * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
  *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The response has the same layout
@@ -62,8 +65,9 @@ final class BackupProtocol {
 
     /**
      * The log position at which a shard has paused its writes for an export, and the slots that the shard owns at that
-     * position. Only the response to a <i>freeze</i> request, which pauses the writes, sets all fields. The other
-     * responses set only the term.
+     * position. The responses to <i>prepare</i>, <i>freeze</i> and <i>release</i> requests all use this record. Only
+     * the response to <i>freeze</i>, which pauses the writes, sets all fields. The other two set only {@code term}, the
+     * Raft term of the shard's leader.
      */
     record Standing(long term, long index, long logTimeMillis, List<SlotRange> slots) {
 

@@ -61,9 +61,9 @@ public final class ReservedKeys {
     }
 
     /**
-     * Returns the length of the key's {@link #mapPrefix} or {@link #systemPrefix}. A shard keeps an index of the keys
-     * that share such a prefix. Returns 0 for a key that is not indexed, which is a key with neither prefix or a record
-     * of watch history. Watch history is written constantly but rarely searched.
+     * Returns the length of the prefix under which a shard indexes the key, which is the key's {@link #mapPrefix} or
+     * {@link #systemPrefix}. Returns 0 if the key is not indexed. A key with neither prefix is not indexed. Nor are the
+     * keys that store past changes for watches, because they are written constantly but rarely searched.
      */
     public static int groupLength(byte[] key) {
         if (startsWith(key, SYSTEM)) {

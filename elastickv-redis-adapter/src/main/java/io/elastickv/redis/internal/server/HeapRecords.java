@@ -17,9 +17,10 @@ final class HeapRecords extends ChannelDuplexHandler {
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * The number of short TLS records written since the channel became unwritable. While the channel is unwritable, the
-     * server writes no Redis replies, but the TLS layer continues to answer protocol messages such as key update
-     * requests. The records are counted so that a client that never reads cannot make them accumulate without limit.
+     * The number of short TLS records written since the channel became unwritable (its outgoing buffer is full). The
+     * server writes no Redis replies in that state, but the TLS layer still writes short records to answer protocol
+     * messages such as key update requests. A client that never reads could make these records accumulate without
+     * limit, so the connection is closed when this count exceeds {@link #MAX_SURPLUS_RECORDS}.
      */
     private int surplus;
 

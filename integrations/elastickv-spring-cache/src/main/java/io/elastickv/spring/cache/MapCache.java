@@ -132,9 +132,9 @@ final class MapCache implements Cache {
     }
 
     /**
-     * Returns the cache load for this key that is already running on this node, if there is one. The caller should wait
-     * for that load and then read the cache again, instead of using the loaded value. The key may have been evicted
-     * after that load started and before the caller's request began, so the loaded value may be stale.
+     * Returns the load of this cache key that is already running on this node, if there is one. The value that this
+     * load returns may be stale, because the key may have been evicted after the load started and before the caller's
+     * request began. The caller should therefore only wait for the load to finish, and then read the cache again.
      */
     private Optional<CompletableFuture<?>> earlierLoad(String at) {
         return Optional.ofNullable(loading.get(at));
@@ -176,9 +176,10 @@ final class MapCache implements Cache {
     }
 
     private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
-        // The lock name contains a digest of the key, because the key itself may be too long for a lock name. If the
-        // lock's lease expires while the value is being loaded, the value may be loaded twice, which does no other
-        // harm.
+        // The lock name contains a digest of the cache key, because the key itself may be too long for a lock name.
+        //
+        // The lock may expire while the value is being loaded. The only consequence is that the value may be loaded
+        // twice.
         String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
         try (Grant grant = coordination.mutex(lock).acquire()) {
             return map.get(at).orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));

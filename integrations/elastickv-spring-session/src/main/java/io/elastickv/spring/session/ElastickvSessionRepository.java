@@ -46,9 +46,10 @@ import org.springframework.util.ClassUtils;
  * sessions.save(session);
  * }</pre>
  *
- * <p>Saving a session merges the request's changes into the stored session and updates the session's index entries, all
- * in one transaction. The keys of the session and of its index entries contain the session ID as their hash tag, which
- * puts them all in one shard. A transaction can therefore span several shards only when the session ID changes.
+ * <p>Saving a session is one transaction. It merges the request's changes into the stored session, and updates the
+ * index entries through which the session can be found, for example by user name. The keys of the session and of its
+ * index entries use the session ID as their hash tag (the part of a key that determines its shard), so they are all in
+ * one shard. The transaction can span several shards only when the session ID changes.
  *
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */

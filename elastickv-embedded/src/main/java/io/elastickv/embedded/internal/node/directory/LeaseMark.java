@@ -10,10 +10,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Uses the marker file {@value #FILE} to record that the node was started with leader leases (ADR 0022).
  *
- * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time, and such a
- * promise may still be valid after a restart. If leases are still enabled after the restart, each replica keeps the
- * promise by itself. If leases have been disabled, the marker file tells the node to wait at startup until every
- * possible promise has expired.
+ * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time. The promise
+ * may still be valid after the node restarts. If leases are still enabled after the restart, the replicas themselves
+ * refuse to vote for long enough. If leases have been disabled, the replicas do not, so the node must wait at startup
+ * until every possible promise has expired. The marker file tells the node that this wait is needed.
  */
 public final class LeaseMark {
 
@@ -23,17 +23,18 @@ public final class LeaseMark {
 
     /**
      * The longest time, under any settings, for which a replica may promise its leader not to vote for another
-     * candidate. A restarted node relies on this limit, so a later library version must not make longer promises until
-     * all nodes know the longer limit.
+     * candidate. A restarted node assumes that every promise from before its restart expires within this time. A later
+     * library version must therefore not make longer promises until all nodes know the longer limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 
     private LeaseMark() {}
 
     /**
-     * Creates the marker file if {@code leases} is true, and deletes it otherwise. Before deleting an existing file,
-     * blocks for {@code longestNanos} so that the leader leases of the node's previous run expire. Call this method
-     * after locking the data directory and before the node joins the cluster.
+     * Creates or deletes the marker file, which records that the node was started with leader leases. The file is
+     * created if {@code leases} is true, and deleted otherwise. Before deleting an existing file, this method blocks
+     * for {@code longestNanos}, so that the leases from before the restart expire. Call this method after locking the
+     * data directory and before the node joins the cluster.
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */

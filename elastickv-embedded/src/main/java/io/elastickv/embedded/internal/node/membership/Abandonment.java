@@ -24,12 +24,13 @@ import org.jspecify.annotations.Nullable;
  * Takes all nodes out of a cluster that was founded by mistake. The node that founded the new cluster abandons it on
  * discovering that an older cluster already lists this node as a member (see {@link OtherClusters}).
  *
- * <p>A node that leaves the abandoned cluster notifies the nodes that it is connected to, and those nodes leave in the
- * same way. Each node stops serving when it leaves, and enters the older cluster at its next start.
+ * <p>A node that leaves the mistakenly founded cluster notifies the nodes that it is connected to. Those nodes leave
+ * too, and pass on the notice. Each node stops serving when it leaves. At its next start, it enters the cluster that
+ * existed before the mistake.
  *
- * <p>Members of an abandoned cluster that were down or cut off are notified later. Each node records in its data
- * directory which clusters it has left. When a member of one of those clusters contacts the node, the node tells that
- * member to leave too. Thread-safe.
+ * <p>Some members may be down or cut off when their cluster is abandoned. So that they can be notified later, each node
+ * records in its data directory which clusters it has left. When a member of one of those clusters contacts the node,
+ * the node tells that member to leave too. This class is thread-safe.
  *
  * <pre>
  * notice: sender's name | count u16, each: cluster id         (texts: u16 length, modified UTF-8; the answer is empty)

@@ -134,9 +134,10 @@ public final class OtherClusters {
 
     /**
      * Queries {@code stranger}, a node of another cluster, to find out whether this node should return to that cluster.
-     * It should if it is a member of that cluster, and either that cluster is serving requests or {@code stranger} is
-     * among this node's discovered peer addresses. Returns the stranger's description of itself if this node should
-     * return, and null otherwise.
+     * Returns the stranger's description of itself if so, and null otherwise.
+     *
+     * <p>This node should return only if the other cluster lists it as a member. In addition, the other cluster must be
+     * serving requests, or this node's discovery (its source of peer addresses) must list {@code stranger}.
      *
      * <p>Nodes drop messages from members of other clusters, so the request is sent through a temporary channel that
      * belongs to no cluster. If this node has left the stranger's cluster, the stranger is notified of that.
@@ -177,9 +178,12 @@ public final class OtherClusters {
     }
 
     /**
-     * Returns whether any member of the cluster {@code other} leads a Raft group, which proves that the group has a
-     * majority. An answer counts only if it carries the data directory id of a member of {@code other}, because a node
-     * of this node's own cluster may now use that member's address.
+     * Returns whether any member of the cluster {@code other} reports that it leads a Raft group, which proves that the
+     * group has a majority.
+     *
+     * <p>The members are queried at their recorded addresses, but a node of this node's own cluster may have taken over
+     * one of those addresses. An answer therefore counts only if it carries the data directory id of a member of
+     * {@code other}.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {

@@ -134,9 +134,9 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // A node that has just joined may be marked as a member although this node's copy of the catalog has no record
-        // of it yet. When the catalog changes, this node learns the new member list slightly before the rest of the
-        // change.
+        // A node that has just joined may already be marked as a member while the local copy of the catalog (the
+        // cluster's metadata) has no record of it. The reason is that a catalog change updates the local member list
+        // slightly before it updates the local copy of the catalog.
         boolean isNewMember = known == null && node.member() && state.revision() > 0;
         if (known == null && !isNewMember) {
             return node;
@@ -212,9 +212,9 @@ public final class PlacementView {
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // The drain is finished when the drained node is absent from the catalog. The node is also absent from an
-        // outdated copy of the catalog from before it joined. Therefore, also wait until the local copy has reached the
-        // revision that started the drain.
+        // Draining a node moves all its replicas away, and is finished when the catalog (the cluster's metadata) no
+        // longer lists the node. But a local copy of the catalog from before the node joined does not list the node
+        // either. So also wait until the local copy has reached the catalog revision in which the drain started.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();

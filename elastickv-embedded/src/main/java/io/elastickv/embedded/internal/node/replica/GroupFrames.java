@@ -17,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the sender and the receiver to each Raft message that one replica sends, and checks them in each message that
- * the replica receives. The transport identifies only nodes, so each message also carries two replica keys, which
- * identify the sending and the receiving replica. A message for another replica on this node is not delivered. For
- * example, the node may have had an earlier replica that was lost with its data directory, and the current replica must
- * not count replies that were meant for the earlier one.
+ * the replica receives. The transport identifies only nodes, so each message also carries the keys (unique ids) of the
+ * sending and the receiving replica.
+ *
+ * <p>A message is not delivered if it is addressed to a different replica on the same node. For example, a node that
+ * has lost its data directory gets a new replica of the group. The new replica must not count replies that were meant
+ * for the lost one.
  *
  * <pre>
  * length of the sender's key u8 | key | length of the receiver's key u8 | key | message      (keys: UTF-8)

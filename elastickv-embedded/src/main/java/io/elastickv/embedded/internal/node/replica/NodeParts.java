@@ -127,9 +127,9 @@ public record NodeParts(
         RaftConfig defaults = RaftConfig.of(memberId);
         long electionNanos = config.consensus().electionTimeout().toNanos();
         long heartbeatNanos = Math.max(10_000_000L, electionNanos / 10);
-        // A leader lease lasts three heartbeat intervals, which is long enough to survive a lost heartbeat. A longer
-        // lease would prolong the outage after a leader crashes, because the next leader must wait for the lease to
-        // expire.
+        // A leader lease lasts three heartbeat intervals, but at most LeaseMark.LONGEST_LEASE_NANOS. Three intervals
+        // are enough to survive a lost heartbeat. A longer lease would prolong the outage after a leader crashes,
+        // because the next leader must wait for the lease to expire.
         LeaseTimes leases = config.consensus().leaseReads()
                 ? new LeaseTimes(
                         Math.min(3 * heartbeatNanos, LeaseMark.LONGEST_LEASE_NANOS), LeaseMark.LONGEST_LEASE_NANOS)

@@ -142,9 +142,9 @@ public final class RunningReplicas {
     }
 
     /**
-     * Lets the replica of {@code shard} serve this node's callers if it is a voter, and stops it from serving
-     * otherwise. A replica that is still catching up or is no longer a member would only delay the callers. May be
-     * called on any thread.
+     * Updates whether requests made on this node may use the local replica of {@code shard}. They may only if that
+     * replica is a voter. A replica that is still catching up or is no longer a member would only delay the requests.
+     * This method may be called on any thread.
      */
     void refresh(int shard) {
         ShardHost host = hosts.get(shard);

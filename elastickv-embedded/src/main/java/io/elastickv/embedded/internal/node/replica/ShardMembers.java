@@ -18,9 +18,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of each shard's group as far as this node knows them, from its own replicas and from the reports of
- * leaders. Only committed configurations are stored. These are never rolled back, and a later configuration has a
- * higher version. Thread-safe.
+ * The members of each shard's Raft group, as far as this node knows them. The node learns them from its own replicas
+ * and from the reports of leaders. This class stores only committed Raft configurations, which are never rolled back.
+ * Of two such configurations, the one with the higher version number is the later one. Thread-safe.
  */
 public final class ShardMembers {
 

@@ -298,9 +298,9 @@ public final class PlacementDriver {
     }
 
     /**
-     * Advances the running operations in passes, each of which executes one step of every operation. Stops when a pass
-     * changes nothing in the catalog or after {@code passes} passes. The result of a step counts only after it is
-     * committed to the catalog.
+     * Advances the running placement operations. In each pass, executes one step of every operation and commits the
+     * results to the catalog (the cluster's replicated metadata). A step's result takes effect only through that
+     * commit. Stops after {@code passes} passes, or earlier if a pass changes nothing in the catalog.
      */
     private void advance(long now, int passes) throws CatalogException {
         for (int i = 0; i < passes && !state.running().isEmpty(); i++) {

@@ -15,15 +15,17 @@ import java.util.List;
 /**
  * The steps that move a contiguous range of slots into a shard of its own.
  *
- * <p>One split moves all of a shard's slots from a given slot onwards to a new shard. Isolating a range therefore takes
- * up to two splits: first after the end of the range, and then at its start.
+ * <p>One split moves all of a shard's slots from a given slot onwards to a new shard. Giving a range of slots a shard
+ * of its own therefore takes up to two splits: the first just after the range's last slot, and the second at the
+ * range's first slot.
  *
  * <p>Before each split, the placement driver records in the catalog the new shard's id and epoch (the version of its
  * slot ownership). If another driver takes over, it uses the recorded values, so it creates the same shard or finds
  * that the shard already exists.
  *
- * <p>The last step makes the requested node the leader of the shard that now owns the isolated range. That shard is the
- * original shard if the range began at the original shard's first slot, and a new shard otherwise.
+ * <p>After the splits, one shard owns exactly the requested range of slots. If the range begins at the first slot of
+ * the shard that was split, it is still that shard. Otherwise it is a new shard. The last step transfers the leadership
+ * of the range's shard to the node that the operation names.
  */
 final class SplitSteps implements Steps {
 
@@ -178,9 +180,11 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the catalog record of the shard that a split creates. The new shard inherits from its parent the times of
-     * the latest placement operations, the preferred leader, and those keys with hot-key relief (spread reads and
-     * limited writes) that are in the new shard's slots.
+     * Returns the catalog record of the shard that a split creates. The new shard inherits its parent's preferred
+     * leader, and the times at which placement operations last finished on the parent.
+     *
+     * <p>The parent may also list hot keys, whose reads are spread over the replicas and whose writes are rate-limited.
+     * The new shard inherits the hot keys that are in its slots.
      */
     private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
         SlotRange slots = piece(at);

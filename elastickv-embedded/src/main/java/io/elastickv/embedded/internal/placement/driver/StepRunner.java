@@ -174,8 +174,9 @@ final class StepRunner {
 
     private static boolean mayStillComplete(Steps steps, CatalogOperation operation, DriverContext context) {
         DriverSettings settings = context.settings();
-        // Wait no longer than the grace period, after which a node that is down counts as lost. The replicas on a lost
-        // node must be replaced, and no replacement can start on a shard while this operation is running on it.
+        // A half-done operation may be waiting for a node that is down. After the grace period, such a node counts as
+        // lost, and its replicas must be replaced. A replica cannot be replaced while this operation is running on its
+        // shard, so wait no longer than the grace period.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
         return steps.isHalfDone(operation) && context.now() - context.period().seenSince(operation) < maxWaitMillis;

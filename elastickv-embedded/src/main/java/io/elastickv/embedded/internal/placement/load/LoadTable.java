@@ -16,10 +16,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest load report of each node, kept on the node that runs the placement driver. When the driver moves to
- * another node, it starts with an empty table, which the next report of each node fills again. Reports do not say how
- * long a shard has been cold (almost idle), so that measurement restarts from zero. A node's last report remains valid
- * for {@link #SILENT_MILLIS}.
+ * The latest load report of each node. A report remains valid for {@link #SILENT_MILLIS}. The table is kept on the node
+ * that runs the placement driver, which decides where shards are placed.
+ *
+ * <p>When the driver moves to another node, it starts with an empty table, which the next reports fill again. The table
+ * also tracks how long each shard has been cold (almost idle). Reports do not contain that duration, so it restarts
+ * from zero after such a move.
  *
  * <p>This class is thread-safe. It reads no clock, so callers pass the current time.
  */

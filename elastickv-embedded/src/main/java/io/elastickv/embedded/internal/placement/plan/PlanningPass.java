@@ -132,9 +132,9 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the node's load stays at or below the mean after {@code cost} is added to it. The planner checks
-     * this for moves that it makes while no node is short of CPU capacity. If such a move raised a node above the mean,
-     * the node would have to give the load away again as soon as capacity became short.
+     * Returns whether the node's load stays at or below the mean load of the nodes after {@code cost} is added to it.
+     * The planner makes this check before it moves load to the node at a time when no node is short of CPU capacity. A
+     * node above the mean would have to give the load away again as soon as CPU capacity became short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
@@ -142,9 +142,9 @@ final class PlanningPass {
 
     /**
      * Returns whether the total loads of the nodes {@code from} and {@code to} stay close to the mean after a
-     * leadership transfer between them. The planner checks this for a transfer that is meant to balance only one part
-     * of the load, the cost of leading shards. If that transfer unbalanced the total loads, the planner would
-     * immediately undo it.
+     * leadership transfer between them. The work of leading shards is only one part of a node's total load. A transfer
+     * that evens out this part could unbalance the total loads, and the planner would then immediately undo the
+     * transfer.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();

@@ -120,8 +120,8 @@ final class Follower {
         leaderCommitIndex = Math.max(leaderCommitIndex, m.commitIndex());
         advanceCommit();
         // Normally, the response waits until the entries are durable. It is sent earlier only to answer a heartbeat, to
-        // confirm the sender's leadership for a read (ReadIndex), or to show that this member is alive while its disk
-        // is slow.
+        // confirm the sender's leadership for a read (ReadIndex), to show that this member is alive while its disk is
+        // slow, or when this member has already compacted all indexes in the request.
         if (m.entries().isEmpty()
                 || ackableIndex() >= end
                 || !seen
@@ -197,10 +197,10 @@ final class Follower {
      * Handles a mismatch between the leader's entry and the local entry at {@code index}. If the local entry is not
      * committed, the mismatch is normal and this method returns false.
      *
-     * <p>A mismatch with a committed entry is harmless in only one case: the local entry is the last entry of an
-     * installed snapshot. That snapshot may come from a newer leader, while the request comes from a deposed leader.
-     * The request is then ignored without a response. Any other mismatch with a committed entry stops the Raft core
-     * with an exception.
+     * <p>If the leader's request conflicts with a committed local entry, the Raft core normally stops with an
+     * exception. The only harmless case is a conflict with the last entry of a snapshot that this member received from
+     * another member. The snapshot may come from a newer leader and the request from a deposed one, so this member
+     * ignores the request and sends no response.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -255,9 +255,9 @@ final class Follower {
      * Records that a snapshot was installed. If a leader is known and this member has not lost the tail of its log, the
      * snapshot's entries are treated as matching that leader's log and are acknowledged.
      *
-     * <p>The leader that this member knows may already be deposed, and a newer leader may have committed some of the
-     * snapshot's entries. The acknowledgement is still safe. The deposed leader cannot commit different entries at
-     * those indexes, because the majority that elected the newer leader rejects its requests.
+     * <p>Acknowledging the snapshot's entries is safe even if the leader that this member knows is already deposed, and
+     * a newer leader committed some of those entries. The deposed leader cannot use the acknowledgement to commit
+     * different entries at those indexes, because the majority that elected the newer leader rejects its requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
