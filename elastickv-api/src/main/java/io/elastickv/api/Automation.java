@@ -4,9 +4,10 @@ package io.elastickv.api;
  * Specifies which changes to the placement the cluster makes automatically. The <em>placement</em> is the assignment of
  * slots to shards, and of replicas and leaders to nodes. Set the level with {@link ClusterAdmin#setAutomation}.
  *
- * <p>At every level, {@link ClusterView#plan} shows the changes that the cluster would make, and the cluster executes
- * explicit requests from an operator. There are two exceptions at level {@link #OFF}: {@link ClusterAdmin#drainNode} is
- * rejected, and {@link ClusterAdmin#setReplicationFactor} changes no replicas until the level is raised.
+ * <p>At every automation level, {@link ClusterView#plan} shows the changes that the cluster would make. The cluster
+ * also executes an operator's explicit requests at every level, with two exceptions at level {@link #OFF}:
+ * {@link ClusterAdmin#drainNode} is rejected, and {@link ClusterAdmin#setReplicationFactor} changes no replicas until
+ * the level is raised.
  */
 public enum Automation {
     /** Starts no automatic changes. Operations that are already in progress run to completion. */

@@ -109,9 +109,9 @@ public interface ClusterView {
      * queries the leaders of all shards, which rarely takes longer than one heartbeat interval.
      *
      * <p>If the state of a shard cannot be determined within the timeout, {@link Readiness#isReady} and
-     * {@link Readiness#mayStop} are both false. There is one exception: when a node checks itself, a shard whose leader
-     * does not respond does not make {@code isReady} false if the node had caught up with that shard in the previous
-     * check.
+     * {@link Readiness#mayStop} are both false. There is one exception, which applies when a node checks itself. If the
+     * node had caught up with a shard at the previous check and the shard's leader does not respond now,
+     * {@code isReady} still counts the node as caught up with that shard.
      *
      * <p>For a rolling restart, stop a node when {@link Readiness#mayStop} is true. Move on to the next node when the
      * restarted node's {@link Readiness#isReady} is true. This procedure loses no data, even if every node restarts

@@ -65,8 +65,9 @@ public final class Codecs {
      * Returns a codec that stores records and beans as JSON. The classes need no annotations. The codec reads each
      * encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable or has lost data.
      *
-     * <p>Use {@link #jsonKey} for the keys of a new map. With this codec, the braces of a key act as a
-     * {@linkplain KeySlot hash tag}, so keys that contain a nested object can all end up in one slot.
+     * <p>For the keys of a new map, use {@link #jsonKey} instead of {@code json}. If a key contains braces, only the
+     * text in the first pair (the {@linkplain KeySlot hash tag}) determines its slot. With {@code json}, keys that
+     * contain a nested object can therefore all end up in one slot.
      *
      * @param <T> the type of the objects
      * @param type the class of the objects
@@ -95,10 +96,12 @@ public final class Codecs {
     }
 
     /**
-     * Returns a codec for keys whose slot depends on the whole key, even if the encoded key contains braces. The
-     * returned codec writes an empty {@linkplain KeySlot hash tag} (<code>{}</code>) followed by the bytes of
-     * {@code codec}, so it does not find keys that were written with {@code codec} alone. The returned codec
-     * {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.
+     * Returns a codec for keys whose slot depends on the whole key, even if the encoded key contains braces. Normally,
+     * only the text in a key's first pair of braces, the {@linkplain KeySlot hash tag}, determines the slot. An empty
+     * pair disables that rule, so the returned codec writes <code>{}</code> before the bytes of {@code codec}.
+     *
+     * <p>Because of the <code>{}</code> prefix, keys that were written with {@code codec} alone cannot be found with
+     * the returned codec. The returned codec {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.
      *
      * @param <T> the type of the keys
      * @param codec the codec to wrap

@@ -16,7 +16,8 @@ public interface Grant extends AutoCloseable {
 
     /**
      * Returns whether this grant is still held, according to this node's clock. The lease may expire before the caller
-     * acts on the result. Only a check of the {@link #fence} by the protected resource is reliable.
+     * acts on the result. For a reliable check, pass the {@linkplain #fence fencing token} to the resource that this
+     * grant protects, and have that resource verify the token.
      *
      * @return {@code true} if the grant is open and its lease has not expired
      */

@@ -13,8 +13,8 @@ package io.elastickv.api;
  * } while (!cursor.isStart());
  * }</pre>
  *
- * <p>A scan returns every key that exists during the whole scan at least once. A key that is created or deleted during
- * the scan may or may not be returned.
+ * <p>If a key exists from the start of a scan to its end, the scan returns that key at least once. A key that is
+ * created or deleted during the scan may or may not be returned.
  *
  * <p>A cursor is a plain number that is valid on every node. You can store a cursor, send it to another process, and
  * resume the scan there.

@@ -48,8 +48,9 @@ final class NodeHeatMap {
     }
 
     /**
-     * Returns the SVG document. A note is a label on a vertical line that marks a point in time. Notes that precede the
-     * first load measurement are left out, as are notes and operations outside the time span of the picture.
+     * Returns the heat map as an SVG document. Each entry of {@code notes} is drawn as a labeled vertical line at its
+     * point in time. A note is left out if it precedes the first load measurement. Entries of {@code notes} and
+     * {@code operations} that lie outside the picture's time span are left out too.
      *
      * @param title the heading of the picture
      * @param loads for each node, its load as a multiple of the mean, ordered by time; a sample is drawn from the time

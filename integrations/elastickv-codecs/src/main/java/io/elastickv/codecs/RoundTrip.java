@@ -168,9 +168,10 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // If some fields are not JSON properties, call equals. If it returns true, assume that those fields only hold
-        // cached results, and do not compare them. If all fields are JSON properties, avoid equals, because a generated
-        // equals method overflows the stack on a cyclic object graph.
+        // Fields that are not JSON properties are not serialized. If the class has such fields, ask equals whether they
+        // matter: if the copy equals the original, assume that they only hold cached results, and do not compare them.
+        // If the class has no such fields, do not call equals, because a generated equals method overflows the stack on
+        // a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -196,11 +197,15 @@ final class RoundTrip {
     }
 
     /**
-     * Returns the value of a field of the original object, for comparison with the copy. Jackson writes the result of
-     * the field's getter, which can differ from the field. This method returns the getter's result instead of the
-     * field's value if the getter only replaces null with a default or only reorders a list. However, if the object's
-     * {@code equals} could notice that change, the change counts as data loss, and this method returns the field's
-     * value.
+     * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
+     * in the original object.
+     *
+     * <p>Jackson serializes the result of a field's getter, which can differ from the field. Two differences are
+     * tolerated: the getter may replace null with a default, or reorder a list. In those cases, this method returns the
+     * getter's result.
+     *
+     * <p>If the object's {@code equals} could notice the difference between a field and its getter, the difference
+     * counts as data loss, and this method returns the field's value.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

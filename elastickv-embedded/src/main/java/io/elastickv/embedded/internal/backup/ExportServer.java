@@ -46,9 +46,9 @@ final class ExportServer {
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
     /**
-     * How long a shard stays reserved after an export has asked it to prepare. A reserved shard starts no checkpoint.
-     * Well within this time, the exporting node either repeats the request or asks the shard to pause its writes for
-     * the export.
+     * How long a shard starts no checkpoint after the exporting node has asked the shard to prepare for an export. Well
+     * within this time, the exporting node either asks again or takes the next step, which is to ask the shard to pause
+     * its writes.
      */
     private static final long RESERVED_NANOS = 2_000_000_000L;
 
@@ -148,8 +148,10 @@ final class ExportServer {
 
     /**
      * Reserves the shard for an export, which keeps new checkpoints from starting. Returns whether the export can take
-     * its snapshot of the shard immediately. For a short time after the previous export, this method reserves nothing
-     * and returns false, so that a checkpoint can start.
+     * its snapshot of the shard immediately.
+     *
+     * <p>If the previous export ended only a short time ago, this method does not reserve the shard and returns false.
+     * This gives a checkpoint the chance to start between two exports.
      */
     private boolean reserve(int id, ExportableShard shard) {
         long now = System.nanoTime();

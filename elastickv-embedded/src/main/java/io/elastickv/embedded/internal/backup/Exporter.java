@@ -42,9 +42,10 @@ final class Exporter {
      * The shortest time for which the exporter retries an unresponsive node before it abandons the current attempt to
      * export. The value is twice the time after which the transport considers a silent node unreachable.
      *
-     * <p>Abandoning an attempt wastes its work, so an attempt that has run for longer also retries for longer. The
-     * retry time equals the time from the start of the attempt's transfer to the node's last response, but is at least
-     * this value and at most {@link #MOST_SILENCE_NANOS}.
+     * <p>Abandoning an export attempt wastes the work done so far. The longer an attempt has run, the longer the
+     * exporter therefore retries an unresponsive node. It retries for as long as the attempt had been transferring data
+     * when the node last responded, but for at least {@code LEAST_SILENCE_NANOS} and at most
+     * {@link #MOST_SILENCE_NANOS}.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 

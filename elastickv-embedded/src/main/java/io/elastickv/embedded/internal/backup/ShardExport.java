@@ -149,9 +149,9 @@ final class ShardExport {
     }
 
     /**
-     * Resumes the shard's writes. Must be called on the event loop. The reply reports success only if the writes stayed
-     * paused until this call and this replica remained the leader. The replica may not know yet that another leader was
-     * elected, so it first confirms its leadership with a new ReadIndex round.
+     * Resumes the shard's writes. Must be called on the event loop. Reports success to {@code reply} only if the writes
+     * stayed paused until this call and this replica remained the leader. Another leader may have been elected without
+     * this replica's knowledge, so the replica confirms its leadership with a new ReadIndex round before it replies.
      */
     void release(Reply reply) {
         if (!isFrozen || !group.thaw(token)) {

@@ -7,9 +7,9 @@ import java.util.function.LongSupplier;
  * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
  * spends much more time waiting for a CPU than running.
  *
- * <p>A starved event loop should write to the log itself instead of handing the write to the log's writer thread. That
- * thread would have to wait for a CPU too, and waking it would consume scarce CPU time. Only the event loop's thread
- * may use this class.
+ * <p>An event loop that is starved of CPU time should write to the Raft log itself instead of handing the write to the
+ * log's writer thread. That thread would have to wait for a CPU too, and waking it would consume scarce CPU time. Only
+ * the event loop's thread may use this class.
  */
 final class Starvation {
 
@@ -23,9 +23,9 @@ final class Starvation {
     private static final int RATIO = 2;
 
     /**
-     * The time for which the event loop counts as starved once starvation has been detected. The result is kept for
-     * this long because a measurement can miss starvation: if the thread waits for a CPU at the end of a blocking
-     * system call, that wait looks like part of the call.
+     * How long the event loop continues to count as starved of CPU time after a measurement has detected starvation.
+     * The result is kept because the next measurements can miss the starvation: if the thread waits for a CPU at the
+     * end of a blocking system call, that wait looks like part of the call.
      */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 

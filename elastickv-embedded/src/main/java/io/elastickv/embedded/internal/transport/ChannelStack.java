@@ -35,8 +35,9 @@ import org.jgroups.util.Util;
 
 /**
  * Builds the JGroups protocol stack of a node. The stack uses only the node's address and a single port, and no
- * multicast. The stack omits JGroups' socket-based failure detector FD_SOCK2, which would need a second port. The
- * connections of {@link NodeTcp} already reveal a dead process (docs/adr/0010).
+ * multicast. The stack omits JGroups' socket-based failure detector FD_SOCK2, which would need a second port. That
+ * detector is unnecessary, because the ordinary TCP connections ({@link NodeTcp}) already show when a peer's process
+ * has died (docs/adr/0010).
  */
 final class ChannelStack {
     static final byte[] STORAGELESS_KEY = Util.stringToBytes("elastickv-storageless");
@@ -60,9 +61,9 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // JGroups' discovery protocol TCPPING warns about port 0. To avoid the warning, use a placeholder port here and
-        // set the real port, which may be 0, after the channel is created. The warning matters only if TCPPING derives
-        // other members' ports from this node's port, which it does not do here.
+        // The configured port may be 0, which makes JGroups' discovery protocol TCPPING log a warning. The warning is
+        // irrelevant here: it matters only if TCPPING derives other members' ports from this node's port. To avoid the
+        // warning, use a placeholder port now and set the configured port after the channel is created.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -134,7 +135,7 @@ final class ChannelStack {
     }
 
     /**
-     * A channel that uses only the settings that {@link ChannelStack#create} makes. The standard JChannel overrides the
+     * A JGroups channel that is configured only by {@link ChannelStack#create}. The standard JChannel overrides the
      * settings of its protocols with system properties and environment variables such as {@code jgroups.bind_addr},
      * {@code jgroups.external_addr} and {@code jgroups.tcpping.initial_hosts}. In an application server, those
      * properties are meant for other software in the JVM that also uses JGroups.

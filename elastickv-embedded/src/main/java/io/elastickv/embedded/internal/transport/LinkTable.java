@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * The links of a node, indexed by address and by node name. A {@link Link} holds the state of the communication with
  * one peer.
  *
- * <p>A link is created for an address, such as that of a seed or of the sender of a frame. A node can have several
- * links, for example if it restarts at another address. A lookup by name returns the link that has received frames from
- * the node's most recently started process. Lookups are lock-free, and changes synchronize on this object.
+ * <p>A link holds the state of the communication with one network address, such as a seed address or the address from
+ * which data has arrived. This table can hold several links for the same peer, for example if the peer restarts at
+ * another address. A lookup by node name returns the link that has received data from the peer's most recently started
+ * process. Lookups are lock-free, and changes synchronize on this object.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
@@ -72,9 +73,10 @@ final class LinkTable {
     }
 
     /**
-     * Provisionally assigns a node name to a link, based on JGroups' member list or the cluster's metadata. The sender
-     * names in received frames are more reliable than those sources, so a name is never taken away from a link whose
-     * peer is reachable.
+     * Provisionally records that {@code link} leads to the node called {@code name}, according to JGroups' member list
+     * or the cluster's metadata. Those sources are less reliable than the name that a peer sends along with its own
+     * messages. If the name already belongs to another link whose peer is reachable, this method therefore changes
+     * nothing.
      */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
@@ -91,10 +93,10 @@ final class LinkTable {
     }
 
     /**
-     * Returns the link for the node that sent a frame. This is normally {@code link}. If a node with another name has
-     * taken over the address, a new link replaces {@code link}, so that messages queued for the old node cannot reach
-     * the new node. Returns null if that replacement fails because the channel is closed or another thread has already
-     * replaced the link.
+     * Returns the {@link Link} that holds the communication state for the node that sent {@code frame}. This is
+     * normally {@code link}. If a node with another name has taken over the address of {@code link}, this method
+     * replaces {@code link} with a new one, so that messages queued for the old node cannot reach the new node. Returns
+     * null if it cannot do so because the channel is closed or another thread has already replaced {@code link}.
      */
     @Nullable
     Link ofSender(Link link, Frames.Header header, byte[] frame) {
@@ -142,9 +144,10 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // The incarnation is a number that grows with each start of a node. This frame has a lower one than the
-            // process that is currently reachable, so it comes from an earlier process. For an unreachable peer, a
-            // lower number is accepted: the number may come from a clock that was set back before a restart.
+            // The incarnation is a number that grows with each start of a node. This frame has a lower incarnation than
+            // the peer's running process, which is reachable, so the frame comes from an earlier process. If the peer
+            // were unreachable, the frame would be accepted: incarnations can be derived from the clock, so the peer
+            // might have restarted after its clock was set back.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;

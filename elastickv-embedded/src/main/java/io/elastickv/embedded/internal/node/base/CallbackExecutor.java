@@ -13,10 +13,10 @@ import org.slf4j.LoggerFactory;
  * instead if that executor rejects the task because it is full or shut down, or if the executor terminates without
  * running the task.
  *
- * <p>Like the callbacks, the executor is application code: its {@code execute} method may block until its queue has
- * room, or may run the task on the calling thread. This class therefore calls {@code execute} only from threads that
- * may block. It never does so from an event loop, because a callback may be waiting for that loop. This class is
- * thread-safe.
+ * <p>The executor that runs the callbacks is supplied by the application. Its {@code execute} method may block until
+ * its queue has room, or may run the task on the calling thread. This class therefore calls {@code execute} only from
+ * threads that may block. It never does so from an event loop: a callback may be waiting for that loop, so blocking the
+ * loop could cause a deadlock. This class is thread-safe.
  */
 final class CallbackExecutor implements Executor {
 

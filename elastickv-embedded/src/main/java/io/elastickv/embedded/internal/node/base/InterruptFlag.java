@@ -4,8 +4,8 @@ import java.nio.channels.ClosedByInterruptException;
 
 /**
  * Clears the current thread's interrupt flag for work that must run to completion, and restores the flag on
- * {@link #close}. With the flag set, a file channel closes itself when it is used and waits end immediately. Some
- * libraries also clear the flag, which would lose the interrupt.
+ * {@link #close}. If the flag stayed set, using a file channel would close that channel, and blocking calls would stop
+ * waiting immediately. The interrupt could also get lost, because some libraries clear the flag.
  */
 public final class InterruptFlag implements AutoCloseable {
 

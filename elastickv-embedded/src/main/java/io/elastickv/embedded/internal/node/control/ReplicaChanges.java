@@ -390,9 +390,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node answered with the id (see ReplicaKey) of an old replica instead of a new one. The old replica
-            // may have been a member before and must not be added again. The node deletes it after receiving the
-            // current configuration.
+            // The node was asked to create a replica, but answered with the ID (a ReplicaKey) of an old replica that it
+            // still holds. The old replica may have been a member of the group before and must not be added again. The
+            // node deletes it after receiving the group's current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

@@ -62,9 +62,10 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns the replicas that node {@code name} holds when it enters a cluster. If the node took part in forming the
-     * cluster with the data directory {@code nodeId}, these are the replicas that {@code layout} assigns to the node. A
-     * node with any other directory, such as the replacement of a lost directory, starts without replicas.
+     * Returns the replicas that node {@code name} holds when it enters a cluster. {@code nodeId} is the ID of the
+     * node's data directory. If the node helped to form the cluster and used this same directory, it holds the replicas
+     * that {@code layout} assigns to it. Otherwise it starts without replicas, for example after a lost directory has
+     * been replaced.
      */
     public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();

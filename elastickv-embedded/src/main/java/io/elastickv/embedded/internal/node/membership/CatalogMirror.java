@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * Holds this node's copy of the catalog. Every node has a copy, even a node that stores no data or has no replica of
  * the Raft group that stores the catalog.
  *
- * <p>Nodes gossip their catalog revision, and a node with an older revision fetches the missing changes. A revision is
- * published only after the catalog's group has committed it, so two copies can differ only in how recent they are.
- * Thread-safe.
+ * <p>Each change to the catalog (the cluster's metadata) creates a numbered revision. Nodes gossip the revision of
+ * their copy, and a node with an older revision fetches the missing changes. A revision is published only after Raft
+ * has committed it, so the copies on two nodes can differ only in how recent they are. Thread-safe.
  *
  * <pre>
  * since:    revision i64

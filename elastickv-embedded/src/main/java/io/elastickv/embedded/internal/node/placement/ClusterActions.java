@@ -55,9 +55,10 @@ public final class ClusterActions implements Actions {
     /**
      * Returns the leader of a group, or null if it is unknown.
      *
-     * <p>If the router has no route to the shard, this method asks the shard's replicas. That happens during a merge,
-     * because the router forgets a shard as soon as the shard has given away all its slots. The placement driver must
-     * still reach that shard, to confirm the merge and to make the shard send the data of its last slots.
+     * <p>Normally, the request router knows a shard's leader. If the router does not know the shard, this method asks
+     * the shard's replicas instead. That happens during a merge, because the router forgets a shard as soon as the
+     * shard has given away all its slots. The placement driver, which coordinates the merge, must still reach that
+     * shard to confirm the merge and to make the shard send the data of its last slots.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);

@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
  * there are no writes. Thread-safe.
  *
- * <p>Replicas change their sessions only by applying log entries, so this class proposes an entry that sets the limits
- * and expires the idle sessions. It proposes the first such entry as soon as all members run a release that can apply
- * it, and another one whenever sessions have become idle.
+ * <p>The client sessions are part of a shard's replicated state, which changes only through log entries. This class
+ * therefore proposes an entry that sets the limits on sessions and expires the idle sessions. It first does so as soon
+ * as all members run a release that can apply this kind of entry, and again whenever sessions have become idle.
  */
 public final class SessionKeeper {
 

@@ -38,9 +38,9 @@ import org.slf4j.LoggerFactory;
  * a snapshot from the leader. If the replica is the only member of its group, recovery fails instead.
  *
  * <p>A split creates a child shard, which starts from the state that its parent shard had at the split. The parent is
- * recovered first. If the replay of the parent's log includes the split entry, that replay creates the child's state
- * machine with its initial state, and this class receives that state machine. The child's recovery then loads
- * checkpoints and replays the log as for any other shard. See {@link SplitHost}.
+ * therefore recovered first. If the parent replays the split's log entry, it recreates the child's initial state
+ * machine, which is passed to the child's recovery. The child then loads its own checkpoints and replays its own log
+ * like any other shard. See {@link SplitHost}.
  *
  * <p>Recovery may run on any thread that may block. Different groups may be recovered concurrently.
  */
@@ -155,10 +155,12 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>The other members have not agreed to their removal and must never accept messages from this replica again, so
-     * the replica needs a new member ID. They may also have committed entries that this replica lacks. This method
-     * therefore marks the replica's log as possibly incomplete, which makes the replica record the data loss in the log
-     * during its first term as the leader.
+     * <p>The group's other members have not agreed to their removal and must never accept messages from this replica
+     * again. The replica therefore needs a new member ID, which they do not know.
+     *
+     * <p>The removed members may have committed entries that this replica lacks. This method therefore marks the
+     * replica's log as possibly incomplete. When the replica first becomes the leader, that mark makes it append an
+     * entry that records the data loss.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -299,9 +301,10 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // No checkpoint was taken exactly at the start of the log, so the members at that point are unknown. Use the
-        // members as of the loaded checkpoint, which is later. Raft would need the earlier members only if it discarded
-        // entries that this checkpoint covers. That never happens, because those entries are committed.
+        // No checkpoint was taken exactly at the start of the log, so the group's members at that point are unknown.
+        // Use the members from the checkpoint that recovery loaded, although that checkpoint is later. Raft would fall
+        // back to the earlier members only if it truncated entries that the loaded checkpoint covers. That never
+        // happens, because those entries are committed.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 

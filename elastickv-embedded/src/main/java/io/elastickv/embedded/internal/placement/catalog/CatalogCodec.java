@@ -178,9 +178,10 @@ final class CatalogCodec {
     }
 
     /**
-     * Encodes the settings. While the cluster version is {@link ClusterVersion#FIRST}, the record has its original
-     * format, so that nodes of the first release can read it. With a later cluster version, the record has a newer
-     * format that also stores the cluster version.
+     * Encodes the settings as a catalog record. The format depends on the cluster version, the number that identifies
+     * which features all nodes support. At version {@link ClusterVersion#FIRST}, the original format is used, so that
+     * nodes of the first release can read it. At later versions, a newer format is used that also stores the cluster
+     * version.
      */
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;

@@ -19,9 +19,9 @@ public enum Phase {
      */
     SPLIT(5),
     /**
-     * After a split, transfers the leadership of the requested slot range to the node that the operation names. If the
-     * range was at the start of the original shard, the original shard now owns exactly that range. Otherwise, a new
-     * shard does.
+     * After a split has separated the requested slots into a shard of their own, transfers that shard's leadership to
+     * the operation's target node. If the requested slots were at the start of the original shard's range, the shard to
+     * transfer is the original one, which has kept only those slots. Otherwise, it is a newly created shard.
      */
     HAND_OVER(6),
     /**

@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the memory that each node has left once all running and planned operations have delivered their data.
  *
- * <p>Each node reports its free memory, together with the replicas that this figure already accounts for. This class
- * subtracts the size of every other replica that the node has or is about to get. A replica that is being transferred
- * is thus counted exactly once, however old the report is.
+ * <p>Each node reports its free memory, and lists the replicas whose size it has already deducted. The node may have
+ * other replicas or be about to get some, and this class subtracts their sizes from the reported free memory. A replica
+ * that is being transferred is thus counted exactly once, however old the report is.
  *
  * <p>Memory that an operation will release is not counted as free until the node reports it as free.
  */
 final class MemoryTracker {
 
     /**
-     * Gives an upper bound for the chunks in which a merge moves its data. Every chunk is smaller than the node's heap
-     * limit divided by this number. The heap limit is the heap usage at which the node refuses writes.
+     * A merge of two shards moves data in chunks. Every chunk is smaller than the node's heap limit divided by this
+     * number. The heap limit is the heap usage at which the node refuses writes.
      */
     private static final int CHUNK_DIVISOR = 8;
 
@@ -105,9 +105,10 @@ final class MemoryTracker {
     /**
      * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor.
      *
-     * <p>The data moves in chunks. If the node stores data on the heap, it frees the old copy of each chunk as soon as
-     * the chunk has moved. If the node stores data off-heap, it frees the old copies only when the shard {@code right}
-     * is deleted, so it briefly holds that shard's data twice.
+     * <p>A merge moves the data of the shard {@code right} into the neighboring shard, in chunks. If the node stores
+     * data on the heap, it frees the old copy of each chunk as soon as the chunk has moved. If the node stores data
+     * off-heap, it frees the old copies only when the emptied shard is deleted, so it briefly holds that shard's data
+     * twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];

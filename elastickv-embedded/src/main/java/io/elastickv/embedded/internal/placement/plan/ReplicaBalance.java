@@ -5,12 +5,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Moves replicas from nodes with too much load or too many replicas to other nodes. The rule first balances the load.
- * The rule then balances the number of replicas, preferring to move replicas that have almost no load.
+ * Moves replicas from nodes with too much load or too many replicas to other nodes. This planner rule first balances
+ * the load. It then balances the number of replicas, preferring to move replicas that have almost no load.
  *
  * <p>Moving data is expensive, so a replica is moved to balance the load only if both the short-term and the long-term
- * average load show the imbalance. Among the moves that reduce the imbalance, the rule chooses the one with the largest
- * reduction per byte copied.
+ * average load show the imbalance. Among the moves that reduce the imbalance, this class chooses the one with the
+ * largest reduction per byte copied.
  *
  * <p>A move never spreads a shard's replicas less evenly over the zones. A replica is moved only if all replicas of its
  * shard are healthy.
@@ -111,9 +111,9 @@ final class ReplicaBalance {
      * Returns how far a node may deviate from the mean without triggering a move. If this instance balances load, the
      * result is {@code difference}, the deviation that the settings allow.
      *
-     * <p>If this instance balances replica counts and {@code difference} is below 2, the result is {@code difference +
-     * 1}, but at most 2. Adding 1 ensures that a deviation of one replica is always tolerated. The cap of 2 lets a node
-     * without replicas still trigger a move.
+     * <p>When replica counts are balanced, a small {@code difference} (below 2) is raised by 1, but to no more than 2.
+     * Adding 1 ensures that a node may always have one replica more or less than the mean. Without the cap of 2, even a
+     * node with no replicas could be within the tolerance and receive none.
      */
     private double tolerated(double difference) {
         return byLoad ? difference : Math.max(difference, Math.min(difference + 1, 2));
@@ -133,8 +133,9 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether the node has just become reachable again and still has its replicas. The load of such a node is
-     * low because it has lost its leaderships, so it should lead shards again before it receives more replicas.
+     * Returns whether the node has just become reachable again and still has its replicas. Such a node has a low load
+     * only because other nodes now lead its shards. It should get those leaderships back before it is given more
+     * replicas.
      */
     private boolean isReturning(int node) {
         return planning.now - nodes.state(node).livenessSinceMillis()

@@ -10,8 +10,8 @@
  *
  * <h2>A planning pass</h2>
  *
- * A pass starts from a model of the cluster as it will be once all running operations have succeeded. Each planned
- * operation updates the model, so that no problem is solved twice. The
+ * A planning pass is one run of the planner. It starts from a model of the cluster as it will be once all running
+ * operations have succeeded. Each planned operation updates the model, so that no problem is solved twice. The
  * {@link io.elastickv.embedded.internal.placement.plan.Rule rules} are applied in this order:
  *
  * <ol>
@@ -23,11 +23,12 @@
  *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief, which spreads the key's reads over
  *       the replicas and limits its writes.
  *   <li>Adjacent shards that have been cold (almost idle) for a long time are merged.
- *   <li>Leaderships move off overloaded nodes, return to their preferred nodes, and are balanced.
+ *   <li>Leaderships move off overloaded nodes, return to the node that is recorded as each shard's preferred leader,
+ *       and are balanced among the nodes.
  *   <li>If a node is still overloaded and moving a whole shard cannot help, one of the node's shards is split. The same
- *       operation transfers the leadership of the new shard. If each node leads so few shards that moving whole shards
- *       cannot bring the nodes to within 10 % of the mean load, a part of one shard is also split off and transferred,
- *       but only when there is no other work.
+ *       operation makes another node the leader of the new shard. When there is no other work, such a split is also
+ *       used for a smaller imbalance: the nodes may lead so few shards that moving whole shards cannot bring them to
+ *       within 10 % of the mean load.
  *   <li>Replicas are moved to balance the load. The number of replicas per node is then balanced, as far as that is
  *       possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
@@ -40,13 +41,16 @@
  * entries, and the leader spends additional time on each operation and byte.
  *
  * <p>Leadership transfers and splits are based on the average load over a few seconds. Before the planner moves a
- * replica or corrects a small imbalance between leaders, the 30-second average must show the imbalance too. Otherwise,
- * data would keep following a hot spot that moves every minute.
+ * replica, the 30-second average must show the imbalance too. Otherwise, data would keep following a hot spot that
+ * moves every minute. The 30-second average must also agree before the planner corrects a small imbalance in the load
+ * from the shards that each node leads.
  *
- * <p>Spreading load over more nodes makes batches smaller and every operation more expensive. The planner therefore
- * normally spreads load only if one node is short of CPU capacity and another node has spare capacity (see
- * {@link io.elastickv.embedded.internal.placement.plan.Shortage}). If no shard is unusually hot, or if the nodes do not
- * report their CPU utilization, the planner ignores capacity and compares only the nodes' shares of the load.
+ * <p>Client operations are processed in batches. Spreading them over more nodes makes the batches smaller, so each
+ * operation costs more. The planner therefore normally spreads load only if one node is short of CPU capacity and
+ * another node has spare capacity (see {@link io.elastickv.embedded.internal.placement.plan.Shortage}).
+ *
+ * <p>In two cases, the planner ignores CPU capacity and compares only the nodes' shares of the load: if every shard's
+ * load is roughly proportional to its number of slots, or if the nodes do not report their CPU utilization.
  *
  * <h2>Why the planner converges</h2>
  *
@@ -59,10 +63,10 @@
  *       neither a cycle nor an endless sequence of operations.
  *   <li>An operation that balances a secondary measure, such as the number of leaders or replicas per node, must not
  *       raise a node's total load above the level at which load balancing stops ({@code stop} times the mean).
- *   <li>Shards that cost much less than the average on their node are not moved.
+ *   <li>A shard is not moved if it causes much less load than the average shard on its node.
  *   <li>A shard that was moved is left alone for a cooldown period.
- *   <li>Transfers have a budget per minute, which bounds the churn when the load changes faster than the planner can
- *       follow.
+ *   <li>The number of leadership transfers per minute is limited, which bounds the churn when the load changes faster
+ *       than the planner can follow.
  *   <li>While more than one node per 50 active nodes is temporarily unreachable, no replica is moved for balancing.
  * </ul>
  *

@@ -133,9 +133,10 @@ public final class RaftCore {
         long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
         if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
-            // This process was paused past a deadline. The peers may only seem silent, because their messages may still
-            // be queued, so extend the timers. Do not extend them again until a message has arrived. Otherwise the
-            // timers of a process that is always late would never expire.
+            // This process was paused until after a Raft timer was due. The peers may have sent messages during the
+            // pause that are still queued, so extend the timers instead of treating the peers as silent. Do not extend
+            // the timers again until a message has arrived. Otherwise the timers of a process that is always late would
+            // never expire.
             pauseCompensated = true;
             s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
             s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
@@ -214,8 +215,8 @@ public final class RaftCore {
 
     /**
      * Starts a pre-vote immediately, so that a newly formed group need not wait for an election timeout. This method
-     * has no effect on the leader, or on a member that must not be elected, such as a learner or a member that has lost
-     * its state or the tail of its log.
+     * does nothing if this member is already the leader or must not be elected. For example, a learner must not be
+     * elected, and neither must a member that has lost its state machine's state or the tail of its log.
      */
     public void campaign() {
         s.checkUsable();
@@ -226,8 +227,11 @@ public final class RaftCore {
     /**
      * Makes this member the first leader of a group that a shard split has created, without an election. Every member
      * of such a group starts in the same term and with a vote for the same member, so no other member can be elected in
-     * that term (ADR 0017). This method must not be called after this member has restarted. The member may have lost
-     * entries that it proposed in the first term, and could then propose different entries at the same indexes.
+     * that term (ADR 0017).
+     *
+     * <p>This method must not be called after this member has restarted. In the restart, the member may have lost
+     * entries that it proposed in the group's first term. If it led that term again, it could propose different entries
+     * at the same indexes.
      *
      * @return true on success, or false if the term was assigned to another member or has ended
      */
@@ -269,9 +273,9 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // Any message counts as activity that keeps the group from becoming quiescent, except for append responses,
-        // because an idle group also receives responses to its heartbeats. If the group is already quiescent, an append
-        // response wakes it too.
+        // An idle group becomes quiescent, which means that it stops sending heartbeats. Every message counts as
+        // activity and prevents that, except for append responses, because even an idle group receives them in reply to
+        // its heartbeats. Once the group is quiescent, an append response wakes it like any other message.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -426,8 +430,10 @@ public final class RaftCore {
 
     /**
      * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
-     * entry has since been replaced. The caller may report an entry only if the term and vote that were to be written
-     * before it ({@link Effects#persist()}) are durable too.
+     * entry has since been replaced.
+     *
+     * <p>If {@link Effects#persist()} asked the caller to write this member's current term and vote before an entry,
+     * that write must also be durable before the caller reports the entry.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -494,9 +500,9 @@ public final class RaftCore {
      * was full. The message must come from the most recent call to {@link #takeEffects()}. The core sends the entries
      * again later.
      *
-     * <p>The peer would reject the large messages that follow the dropped one, because their entries would leave a gap
-     * in its log. If the same {@link Effects} object holds further large messages for that peer, the caller must
-     * therefore drop them too, and call this method for each.
+     * <p>After the transport has dropped a large message for a peer, the peer would reject the large messages that
+     * follow, because their entries would leave a gap in its log. The caller must therefore also drop the remaining
+     * large messages for that peer from the same {@link Effects} object, and call this method for each of them.
      */
     public void bulkRefused(Effects.Outbound refused) {
         s.checkUsable();
@@ -681,8 +687,8 @@ public final class RaftCore {
 
     /**
      * Returns whether this member may have lost acknowledged entries from the tail of its log and has not recovered
-     * them yet. The caller must store the result durably. If the member restarts while the result is true,
-     * {@link RestoredState#memoryLost()} must be true again.
+     * them yet. The caller must store the result durably. If the member restarts while the stored result is true, the
+     * caller must restore the member with {@link RestoredState#memoryLost()} set to true.
      */
     public boolean memoryLost() {
         return lostMemory.isLost();

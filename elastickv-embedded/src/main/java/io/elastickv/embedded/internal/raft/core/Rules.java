@@ -38,9 +38,10 @@ class Rules {
      * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
      * is allowed if the leader and this follower together form a majority.
      *
-     * <p>The request serves reads that began before the follower sent it. The follower confirms the leadership by
-     * sending the request in the leader's term, and the leader confirms it by responding in the same term. A majority
-     * has thus confirmed the leadership after the reads began, as ReadIndex requires.
+     * <p>A follower sends a ReadIndex request on behalf of reads that have already begun. By sending the request in the
+     * leader's term, the follower confirms that the leader is still in office. The leader confirms the same by
+     * responding in that term. If these two members form a majority, a majority has confirmed the leadership after the
+     * reads began, as ReadIndex requires.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
