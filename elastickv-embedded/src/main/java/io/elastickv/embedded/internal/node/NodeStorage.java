@@ -95,8 +95,7 @@ public final class NodeStorage implements AutoCloseable {
             }
         });
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
-        this.reservations = new MemoryReservations(
-                self, hosts, memory::room, checkpoints::require, channel.rpc()::call, System::nanoTime);
+        this.reservations = new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, System::nanoTime);
         reservations.register(channel.rpc(), threads::control);
         this.replicas = new LocalReplicas(
                 new RunningReplicas(

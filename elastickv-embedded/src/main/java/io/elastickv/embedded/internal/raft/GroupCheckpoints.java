@@ -34,6 +34,9 @@ final class GroupCheckpoints {
     /** The retained checkpoints, newest first. */
     private List<Snapshot> kept;
 
+    /** The checkpoint that {@link #keepOnlyNewest} has last found to be intact, or null. */
+    private volatile @Nullable Snapshot verified;
+
     private long bytesSinceNewest;
     private @Nullable Capture writing;
     private @Nullable Incoming incoming;
@@ -134,6 +137,47 @@ final class GroupCheckpoints {
         if (!closed) {
             onChange.run();
         }
+    }
+
+    // ---- discarding older checkpoints
+
+    /** Verifies the newest checkpoint on the {@code background} executor, and then deletes the older checkpoints. */
+    void keepOnlyNewest(Executor background, CheckpointCallback callback) {
+        try {
+            Snapshot newest = kept.get(0);
+            background.execute(() -> {
+                try {
+                    List<Snapshot> usable = snapshots.keepOnly(newest);
+                    loop.executeUnlessEnded(() -> checked(newest, usable, callback));
+                } catch (RuntimeException | Error e) {
+                    loop.executeUnlessEnded(() -> answers.deliver(() -> callback.failed(e)));
+                }
+            });
+        } catch (RuntimeException | Error e) {
+            answers.deliver(() -> callback.failed(e));
+        }
+    }
+
+    private void checked(Snapshot newest, List<Snapshot> usable, CheckpointCallback callback) {
+        if (usable.contains(newest)) {
+            verified = newest;
+            kept = kept.stream().filter(one -> one.index() >= newest.index()).toList();
+            answers.deliver(() -> callback.saved(newest));
+        } else {
+            kept = kept.stream()
+                    .filter(one -> one.index() > newest.index() || usable.contains(one))
+                    .toList();
+            answers.deliver(() -> callback.failed(new IllegalStateException(
+                    "the checkpoint as of entry " + newest.index() + " is damaged or has been replaced")));
+        }
+        if (!closed) {
+            onChange.run();
+        }
+    }
+
+    /** Returns whether {@link #keepOnlyNewest} has found the checkpoint to be intact. May be called from any thread. */
+    boolean isVerified(Snapshot checkpoint) {
+        return checkpoint.equals(verified);
     }
 
     // ---- fetching a snapshot

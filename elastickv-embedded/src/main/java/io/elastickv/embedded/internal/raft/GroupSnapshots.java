@@ -31,6 +31,26 @@ public interface GroupSnapshots {
     Capture capture(long index, long term, Configuration configuration);
 
     /**
+     * Returns the approximate size in bytes that a checkpoint of the current state would have. May be called from any
+     * thread.
+     */
+    long liveBytes();
+
+    /**
+     * Makes the next checkpoint write all its files instead of reusing earlier files. May be called from any thread.
+     */
+    void shareNoFiles();
+
+    /**
+     * Verifies a checkpoint and, if it is intact, deletes the older checkpoints. This method blocks, so it must run on
+     * a background thread.
+     *
+     * @return the checkpoints that remain usable, newest first; {@code newest} is missing if it is damaged
+     * @throws RuntimeException if the files cannot be read or deleted
+     */
+    List<Snapshot> keepOnly(Snapshot newest);
+
+    /**
      * Starts fetching a snapshot from the replica on {@code node}. The snapshot is made durable locally and prepared
      * for installation. This method is called on the group's event loop and does not block.
      *

@@ -32,7 +32,8 @@ final class LogCompaction {
     /**
      * Discards log entries that a checkpoint covers. Unless {@code pressing} is true, at least two checkpoints must be
      * stored, only the entries up to the oldest checkpoint are discarded, and the compaction is skipped if it would
-     * discard entries that an active follower still needs.
+     * discard entries that an active follower still needs. A single checkpoint is enough if
+     * {@link GroupCheckpoints#keepOnlyNewest} has verified it.
      *
      * @param pressing whether the log must stop growing. If true, the followers' progress is ignored. If the newest
      *     checkpoint also covers the whole log, the log is compacted up to that checkpoint.
@@ -43,7 +44,7 @@ final class LogCompaction {
             return;
         }
         Snapshot base = kept.size() > 1 ? kept.get(kept.size() - 1) : null;
-        if (pressing && kept.get(0).index() == core.lastIndex()) {
+        if (checkpoints.isVerified(kept.get(0)) || (pressing && kept.get(0).index() == core.lastIndex())) {
             base = kept.get(0);
         }
         if (base == null || base.index() < core.firstIndex() || base.index() > floor(pressing)) {

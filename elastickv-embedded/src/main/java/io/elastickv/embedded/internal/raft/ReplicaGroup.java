@@ -53,6 +53,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     private final GroupLog log;
     private final GroupTransport transport;
     private final StateMachine stateMachine;
+    private final GroupSnapshots snapshots;
     private final GroupListener listener;
     private final GroupClock clock = new GroupClock();
     private final ProposalFreeze freeze = new ProposalFreeze();
@@ -106,6 +107,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         this.log = log;
         this.transport = transport;
         this.stateMachine = stateMachine;
+        this.snapshots = snapshots;
         this.listener = listener;
 
         this.answers = new Answers(groupId);
@@ -364,6 +366,30 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
         long index = applying.index();
         checkpoints.save(index, applying.term(), core.configurationAt(index), background, callback);
+    }
+
+    /**
+     * Verifies the newest checkpoint and deletes the older checkpoints. The log can then be compacted up to the newest
+     * checkpoint.
+     *
+     * @param background the executor that reads the checkpoint; its threads must be allowed to block
+     */
+    public void keepOnlyNewestCheckpoint(Executor background, CheckpointCallback callback) {
+        if (failed || closed) {
+            callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the replica has failed or is closed"));
+            return;
+        }
+        checkpoints.keepOnlyNewest(background, callback);
+    }
+
+    /** Returns whether {@link #keepOnlyNewestCheckpoint} has found the checkpoint to be intact. Thread-safe. */
+    public boolean isVerified(Snapshot checkpoint) {
+        return checkpoints.isVerified(checkpoint);
+    }
+
+    /** Returns the component that stores the replica's checkpoints. Thread-safe. */
+    public GroupSnapshots snapshots() {
+        return snapshots;
     }
 
     /**

@@ -20,6 +20,7 @@ public final class FakeSnapshots implements GroupSnapshots {
     @Nullable
     RuntimeException writeFailure;
 
+    boolean newestIsDamaged;
     long leased = Long.MAX_VALUE;
     final Set<String> following = new HashSet<>();
     final List<Snapshot> kept = new ArrayList<>();
@@ -62,6 +63,20 @@ public final class FakeSnapshots implements GroupSnapshots {
                 }
             }
         };
+    }
+
+    @Override
+    public long liveBytes() {
+        return 100;
+    }
+
+    @Override
+    public void shareNoFiles() {}
+
+    @Override
+    public List<Snapshot> keepOnly(Snapshot newest) {
+        kept.removeIf(one -> newestIsDamaged ? one.equals(newest) : one.index() < newest.index());
+        return List.copyOf(kept);
     }
 
     @Override

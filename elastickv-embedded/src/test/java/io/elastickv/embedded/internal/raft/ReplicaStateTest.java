@@ -113,6 +113,38 @@ class ReplicaStateTest {
     // ---- checkpoints
 
     @Test
+    void theLogIsCompactedUpToASingleCheckpointOnlyAfterItWasVerified() {
+        try (ReplicaFixture replica = alone()) {
+            replica.elect();
+            commit(replica, "a");
+            save(replica, "first");
+            commit(replica, "b");
+            save(replica, "second");
+            replica.snapshots.newestIsDamaged = true;
+            keepOnlyNewest(replica, "damaged");
+            assertThat(replica.group.status().checkpoints())
+                    .extracting(Snapshot::index)
+                    .containsExactly(2L);
+            assertThat(replica.group.status().firstIndex()).isEqualTo(1);
+
+            replica.snapshots.newestIsDamaged = false;
+            save(replica, "third");
+            keepOnlyNewest(replica, "intact");
+            assertThat(recorded).contains("damaged failed", "intact saved 3 of term 1");
+            assertThat(replica.group.status().checkpoints())
+                    .extracting(Snapshot::index)
+                    .containsExactly(3L);
+            assertThat(replica.group.status().firstIndex()).isEqualTo(4);
+        }
+    }
+
+    private void keepOnlyNewest(ReplicaFixture replica, String name) {
+        replica.manual.run(() -> replica.group.keepOnlyNewestCheckpoint(Runnable::run, checkpoint(name)));
+        replica.manual.run();
+        replica.manual.run(() -> replica.group.compact(false));
+    }
+
+    @Test
     void theLogIsCompactedUpToTheOlderOfTwoCheckpoints() {
         try (ReplicaFixture replica = alone()) {
             replica.elect();

@@ -93,6 +93,21 @@ final class BadSnapshots implements GroupSnapshots {
         };
     }
 
+    @Override
+    public long liveBytes() {
+        return real.liveBytes();
+    }
+
+    @Override
+    public void shareNoFiles() {
+        real.shareNoFiles();
+    }
+
+    @Override
+    public List<Snapshot> keepOnly(Snapshot newest) {
+        return real.keepOnly(newest);
+    }
+
     /** A capture whose parts do not match the index that it reports. */
     private final class Source implements CheckpointSource {
 

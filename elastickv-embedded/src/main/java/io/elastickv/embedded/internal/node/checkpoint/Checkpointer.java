@@ -1,10 +1,15 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.checkpoint.SpaceReclaimer.Step;
 import io.elastickv.embedded.internal.raft.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -30,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
- *   <li>the group that has logged the most relative to the size of its state.
+ *   <li>the group that has logged the most relative to the size of its state, or a group whose files hold data that has
+ *       been deleted (see {@link SpaceReclaimer}).
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
@@ -43,6 +49,9 @@ public final class Checkpointer {
 
     /** The minimum time between two checkpoints of the same group. */
     private static final long PAUSE_NANOS = 200_000_000L;
+
+    /** The urgency of reclaiming space. A group whose routine checkpoint is clearly overdue goes first. */
+    private static final double RECLAIM_URGENCY = 1.5;
 
     /** The number of consecutive failed checkpoints of a group, and the earliest time for its next checkpoint. */
     private static final class Attempts {
@@ -57,6 +66,7 @@ public final class Checkpointer {
     private final Executor background;
     private final Runnable pollSoon;
     private final LongSupplier nanos;
+    private final SpaceReclaimer reclaimer;
     private final Set<Integer> requested = ConcurrentHashMap.newKeySet();
     /** The groups in {@link #requested} whose checkpoint no caller is waiting for. */
     private final Set<Integer> unhurried = ConcurrentHashMap.newKeySet();
@@ -94,6 +104,7 @@ public final class Checkpointer {
         this.background = background;
         this.pollSoon = pollSoon;
         this.nanos = nanos;
+        this.reclaimer = new SpaceReclaimer(log, policy, nanos.getAsLong());
     }
 
     /**
@@ -155,12 +166,14 @@ public final class Checkpointer {
         }
         Map<Integer, ReplicaGroup> sorted = new TreeMap<>();
         groups.get().forEach(group -> sorted.put(group.groupId(), group));
+        reclaimer.update(sorted, nanos.getAsLong());
         Set<Integer> pressing = logIsTooLarge(sorted.values()) ? log.groupsPinning() : Set.of();
         for (ReplicaGroup group : sorted.values()) {
             compact(group, pressing.contains(group.groupId()));
         }
         pace.setPauses(pauses(sorted.values(), pressing));
         ReplicaGroup next;
+        Step step = Step.CHECKPOINT;
         synchronized (this) {
             if (running != null
                     && sorted.get(running.groupId()) == running
@@ -170,11 +183,12 @@ public final class Checkpointer {
             next = mostUrgent(sorted.values(), pressing);
             running = next;
             if (next != null) {
+                step = step(next, pressing);
                 awaited = requested.remove(next.groupId()) && !unhurried.remove(next.groupId());
             }
         }
         if (next != null) {
-            start(next);
+            start(next, step);
         }
     }
 
@@ -213,14 +227,14 @@ public final class Checkpointer {
         return status.checkpoints().isEmpty() ? 0 : status.checkpoints().get(0).bytes();
     }
 
-    private static void compact(ReplicaGroup group, boolean pressing) {
+    private void compact(ReplicaGroup group, boolean pressing) {
         ReplicaStatus status = group.status();
         if (status.failed() || status.checkpoints().isEmpty()) {
             return;
         }
         int last = status.checkpoints().size() - 1;
         boolean possible = last > 0 && status.checkpoints().get(last).index() >= status.firstIndex();
-        if (possible || pressing) {
+        if (possible || pressing || reclaimer.isReclaiming(group.groupId())) {
             group.loop().executeUnlessEnded(() -> group.compact(pressing));
         }
     }
@@ -236,6 +250,9 @@ public final class Checkpointer {
                 continue;
             }
             double urgency = urgency(status, group.groupId(), pressing, requested.contains(group.groupId()));
+            if (reclaimer.next(group) != Step.NONE) {
+                urgency = Math.max(urgency, RECLAIM_URGENCY);
+            }
             if (urgency >= bestUrgency) {
                 best = group;
                 bestUrgency = urgency;
@@ -260,7 +277,15 @@ public final class Checkpointer {
         return (wanted ? 2e9 : 0) + (pressing.contains(groupId) ? 1e9 : 0) + outgrown;
     }
 
-    private void start(ReplicaGroup group) {
+    /** Returns what to do for the group that has been chosen. A checkpoint that is due precedes other steps. */
+    private Step step(ReplicaGroup group, Set<Integer> pressing) {
+        Step step = reclaimer.next(group);
+        int id = group.groupId();
+        boolean due = urgency(group.status(), id, pressing, requested.contains(id)) >= 1;
+        return due && step != Step.INDEPENDENT_CHECKPOINT ? Step.CHECKPOINT : step;
+    }
+
+    private void start(ReplicaGroup group, Step step) {
         if (awaited) {
             pace.setPauses(0);
         }
@@ -277,11 +302,39 @@ public final class Checkpointer {
                 ended(group, cause);
             }
         };
+        if (step == Step.INDEPENDENT_CHECKPOINT) {
+            group.snapshots().shareNoFiles();
+        }
         try {
-            group.loop().execute(() -> group.checkpoint(background, callback));
+            group.loop().execute(() -> {
+                switch (step) {
+                    case CHECKPOINT, INDEPENDENT_CHECKPOINT -> group.checkpoint(background, callback);
+                    case KEEP_ONLY_NEWEST -> group.keepOnlyNewestCheckpoint(background, callback);
+                    case APPEND_ENTRY -> appendEntry(group);
+                    case NONE -> ended(group, null); // The group's status changed after the group was chosen.
+                }
+            });
         } catch (RejectedExecutionException e) {
             ended(group, e);
         }
+    }
+
+    /** Proposes a command that has no effect. If the proposal fails, a later poll repeats it. */
+    private void appendEntry(ReplicaGroup group) {
+        group.propose(CommandCodec.encode(Envelope.of(new Command.AdvanceTime(0))), new ProposalCallback() {
+            @Override
+            public void applied(Object result) {
+                pollSoon.run();
+            }
+
+            @Override
+            public void notProposed(Refusal reason, @Nullable String leaderHint) {}
+
+            @Override
+            public void unknown() {}
+        });
+        // The checkpoints of other groups must not wait for the entry to be committed.
+        ended(group, null);
     }
 
     private void ended(ReplicaGroup group, @Nullable Throwable cause) {

@@ -8,6 +8,8 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory.Hold;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -38,6 +40,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     /** Checkpoints smaller than this size are not logged. */
     private static final long NOTEWORTHY_BYTES = 1 << 20;
+
+    /** The approximate size of an entry's lengths, version and expiry time in a checkpoint. */
+    private static final long ENTRY_OVERHEAD_BYTES = 12;
 
     private final int group;
     private final ShardStateMachine machine;
@@ -184,6 +189,70 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         return directory.manifests().stream().map(ShardCheckpoints::snapshot).toList();
     }
 
+    // ---- releasing disk space
+
+    @Override
+    public long liveBytes() {
+        ShardStore store = machine.store();
+        return Math.max(0, store.dataBytes()) + ENTRY_OVERHEAD_BYTES * store.size();
+    }
+
+    @Override
+    public void shareNoFiles() {
+        directory.shareNoFiles();
+    }
+
+    @Override
+    public List<Snapshot> keepOnly(Snapshot newest) {
+        background.begin();
+        try {
+            for (CheckpointManifest manifest : directory.manifests()) {
+                if (manifest.index() == newest.index()) {
+                    // A checkpoint reuses the files of unchanged data, which may have been damaged since their writing.
+                    directory.verify(manifest);
+                    deleteBefore(manifest);
+                }
+            }
+        } catch (CheckpointDamagedException e) {
+            LOG.debug("{}: the newest checkpoint is damaged", GroupName.of(group), e); // The directory has warned.
+        } catch (IOException e) {
+            throw new UncheckedIOException(String.valueOf(e.getMessage()), e);
+        } finally {
+            background.end();
+        }
+        return kept();
+    }
+
+    /**
+     * Deletes the checkpoints that are older than the checkpoint at {@code index}, because the log does not reach back
+     * to them. Blocks on the disk. A failure is only logged.
+     */
+    public void deleteUnusableBefore(long index) {
+        try {
+            for (CheckpointManifest manifest : directory.manifests()) {
+                if (manifest.index() == index) {
+                    deleteBefore(manifest);
+                }
+            }
+        } catch (ClosedByInterruptException e) {
+            LOG.debug("the node is closing", e); // The old checkpoints are deleted next time.
+        } catch (IOException e) {
+            LOG.warn(
+                    "{}: old checkpoints could not be deleted; deletion is retried after the next checkpoint: {}",
+                    GroupName.of(group),
+                    e.toString());
+        }
+    }
+
+    private void deleteBefore(CheckpointManifest manifest) throws IOException {
+        if (Configuration.decode(manifest.configuration()).equals(Configuration.EMPTY)) {
+            // If a checkpoint lists no members, the recovery takes the members from an older checkpoint.
+            directory.retain(retained);
+        } else {
+            directory.deleteBefore(manifest.index());
+        }
+    }
+
     // ---- fetching snapshots
 
     @Override
@@ -246,7 +315,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             machine.install(state, this::later);
             markSound();
             figures.installed(state.manifest().totalBytes());
-            later(this::retain);
+            long index = state.manifest().index();
+            later(() -> deleteUnusableBefore(index));
         }
 
         private void later(Runnable task) {
@@ -255,19 +325,6 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             } catch (RejectedExecutionException e) {
                 LOG.debug("the node is closing", e);
                 task.run(); // The old state must be freed even when the node is closing.
-            }
-        }
-
-        private void retain() {
-            try {
-                directory.retain(retained);
-            } catch (ClosedByInterruptException e) {
-                LOG.debug("the node is closing", e); // The old checkpoints are deleted next time.
-            } catch (IOException e) {
-                LOG.warn(
-                        "{}: old checkpoints could not be deleted; deletion is retried after the next checkpoint: {}",
-                        GroupName.of(group),
-                        e.toString());
             }
         }
 

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +58,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     private final Supplier<MemoryRoom> room;
     private final ReplicaChanges.Calls calls;
     private final LongSupplier nanos;
-    private final ReplicaFootprints footprints;
+    private final ReplicaFootprints footprints = new ReplicaFootprints();
     private final Map<Integer, Reservation> reservations = new HashMap<>();
 
     /**
@@ -67,13 +66,11 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
      *
      * @param hosts the node's open replicas by group
      * @param room measures the node's free memory
-     * @param requestCheckpoint asks for a checkpoint of the given group
      */
     public MemoryReservations(
             String self,
             Map<Integer, ShardHost> hosts,
             Supplier<MemoryRoom> room,
-            IntConsumer requestCheckpoint,
             ReplicaChanges.Calls calls,
             LongSupplier nanos) {
         this.self = self;
@@ -81,7 +78,6 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         this.room = room;
         this.calls = calls;
         this.nanos = nanos;
-        this.footprints = new ReplicaFootprints(requestCheckpoint);
     }
 
     /**
@@ -162,7 +158,6 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         hosts.forEach((shard, host) -> {
             if (shard != Catalog.GROUP && isComplete(host)) {
                 complete.put(shard, footprints.peak(host));
-                footprints.checkpointIfShrunk(host, left);
             }
         });
         return new MemoryReport(left, complete, reservations.keySet());

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -145,6 +146,10 @@ public final class ShardFactory {
             ShardCheckpoints own = parts.checkpoints(group, machine, kept);
             if (recovered.checkpointBytes() > 0) {
                 own.markSound();
+                recovered.start().snapshots().stream()
+                        .mapToLong(Snapshot::index)
+                        .min()
+                        .ifPresent(own::deleteUnusableBefore);
             }
             ShardHost host = parts.assemble(request, replicasHere, machine, own, recovered);
             made = true;

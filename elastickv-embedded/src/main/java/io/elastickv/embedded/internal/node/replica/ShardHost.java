@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -111,35 +110,14 @@ public final class ShardHost {
                 && !status.stateLost()
                 && !status.memoryLost()
                 && status.commitIndex() - status.appliedIndex() <= CAUGHT_UP_ENTRIES;
-        long keys = stateMachine.size();
         return new LoadReporter.Metered(
                 group.groupId(),
                 status.term(),
                 status.role() == Role.LEADER,
                 caughtUp,
-                keys,
-                sizeBytes(status, keys, stateMachine.ownership().epoch()),
+                stateMachine.size(),
+                checkpoints.liveBytes(),
                 stateMachine.meter());
-    }
-
-    /**
-     * Estimates the number of bytes that a new replica would fetch. The estimate is the size of the newest checkpoint
-     * and the log after it, minus the data that splits have since moved to other shards.
-     *
-     * <p>After a split, the checkpoint and the log still contain the data that now belongs to the other shard. They do
-     * so until the next checkpoint, which may be much later. If that data were counted, the shard would still appear
-     * too large and would be split again and again.
-     */
-    static long sizeBytes(ReplicaStatus status, long keys, long epoch) {
-        if (status.checkpoints().isEmpty()) {
-            return status.bytesSinceCheckpoint();
-        }
-        Snapshot newest = status.checkpoints().get(0);
-        if (epoch == newest.epoch() || keys >= newest.keys()) {
-            return newest.bytes() + status.bytesSinceCheckpoint();
-        }
-        double left = (double) keys / newest.keys();
-        return (long) (left * (newest.bytes() + status.bytesSinceCheckpoint()));
     }
 
     /** Returns how the shard's log began: the parent shard, if any, and the initial slots, epoch and members. */

@@ -190,6 +190,7 @@ public final class LogBatch {
 
     LogBatch add(NodeRecord item) {
         append(0, item, item.text.getBytes(StandardCharsets.UTF_8).length);
+        mayFree |= item.kind == LogFormat.RECORD_START;
         mustSync = true;
         return this;
     }

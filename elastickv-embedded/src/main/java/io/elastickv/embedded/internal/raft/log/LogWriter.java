@@ -71,6 +71,7 @@ final class LogWriter implements Runnable {
      */
     private boolean passing;
 
+    private volatile boolean shrinkRequested;
     private volatile boolean closing;
     private volatile boolean terminated;
 
@@ -160,6 +161,18 @@ final class LogWriter implements Runnable {
         if (terminated) {
             failQueued();
         }
+    }
+
+    /**
+     * Implements {@link NodeLog#shrink}. May be called from any thread.
+     *
+     * @param start the oldest segment that is needed
+     */
+    void shrink(long start) {
+        shrinkRequested = true;
+        // The record repeats what the log already states. It wakes the writer, and it becomes the new segment's first
+        // frame, after which the old segments can be freed.
+        submit(new LogBatch(LogBatch.UNAWAITED).add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, start, "")));
     }
 
     /** Implements {@link NodeLog#commitSoon}. May be called from any thread. */
@@ -300,6 +313,10 @@ final class LogWriter implements Runnable {
 
     private void pass() {
         take();
+        if (shrinkRequested && commit.isOpen() && log.failure() == null) {
+            shrinkRequested = false;
+            release.shrink();
+        }
         commit();
         free();
         log.locations().spill();

@@ -273,6 +273,30 @@ public final class NodeLog implements AutoCloseable {
         return files.bytes();
     }
 
+    /** Returns the approximate size on disk of the segments in use and of the freed files that are kept for reuse. */
+    public long diskBytes() {
+        return files.bytes() + files.spareBytes();
+    }
+
+    /** Returns a size that {@link #diskBytes} falls below if the log {@linkplain #shrink shrinks} and stays idle. */
+    public long smallestDiskBytes() {
+        return 2 * Math.min(options.segmentBytes(), LogFormat.SEGMENT_HEADER_BYTES + options.preallocateBytes());
+    }
+
+    /**
+     * Starts returning the log's disk space to the file system. The log deletes the files that it keeps for reuse and
+     * continues in a new, small segment. Each older segment is deleted as soon as the groups have compacted their
+     * entries in it; see {@link #delaysShrinking}. This method does not block.
+     */
+    public void shrink() {
+        writer.shrink(files.start());
+    }
+
+    /** Returns whether the group has uncompacted entries in a segment that {@link #shrink} is waiting to delete. */
+    public boolean delaysShrinking(int groupId) {
+        return files.isShrinking() && group(groupId).firstSegment() < files.deleteBefore();
+    }
+
     /**
      * Returns the groups that have uncompacted entries in the oldest segment. That segment cannot be freed until these
      * groups have compacted those entries.

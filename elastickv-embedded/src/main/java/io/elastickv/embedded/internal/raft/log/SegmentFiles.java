@@ -55,6 +55,10 @@ final class SegmentFiles {
     private long recycled;
     private volatile long start = LogFormat.FIRST_SEGMENT;
     private volatile long bytes;
+    private volatile long spareBytes;
+
+    /** The files of the segments before this one are deleted when they are freed, instead of becoming spares. */
+    private volatile long deleteBefore;
 
     /** A newly created segment, whose file is {@code allocated} bytes long. */
     record Created(SegmentHeader header, Path path, NodeFile file, long allocated) {}
@@ -74,6 +78,26 @@ final class SegmentFiles {
     /** Returns the total size of the segment files. */
     long bytes() {
         return bytes;
+    }
+
+    /** Returns an upper bound of the total size of the spare files. */
+    long spareBytes() {
+        return spareBytes;
+    }
+
+    /** Returns the segment that was last passed to {@link #deleteBefore(long)}, or 0. */
+    long deleteBefore() {
+        return deleteBefore;
+    }
+
+    /** Arranges that the files of the segments before {@code sequence} are not kept for reuse when they are freed. */
+    void deleteBefore(long sequence) {
+        deleteBefore = sequence;
+    }
+
+    /** Returns whether segments remain that {@link #deleteBefore(long)} has marked for deletion. */
+    boolean isShrinking() {
+        return start < deleteBefore;
     }
 
     long fsyncs() {
@@ -213,7 +237,9 @@ final class SegmentFiles {
         try {
             for (Map.Entry<Long, Long> segment : freed.entrySet()) {
                 Path path = path(segment.getKey());
-                if (spares.size() < options.maxSpareSegments() && segment.getValue() <= options.segmentBytes()) {
+                if (segment.getKey() >= deleteBefore
+                        && spares.size() < options.maxSpareSegments()
+                        && segment.getValue() <= options.segmentBytes()) {
                     Path spare = options.directory().resolve(LogFormat.spareName(segment.getKey()));
                     files.move(path, spare);
                     spares.add(spare);
@@ -241,9 +267,47 @@ final class SegmentFiles {
         while (spares.size() > options.maxSpareSegments()) {
             files.delete(spares.removeLast());
         }
+        updateBytes();
+    }
+
+    /** Deletes all spare files. */
+    void deleteSpares() {
+        try {
+            while (!spares.isEmpty()) {
+                files.delete(spares.removeLast());
+            }
+        } catch (IOException e) {
+            throw new LogIoException(options.directory(), "deleting spare files in", e);
+        }
+        updateBytes();
+    }
+
+    /**
+     * Creates a small spare file for the segment {@code sequence}, and returns false if that is not possible. A caller
+     * that does not need the segment can thus give up on a full disk, whereas a failure of {@link #create} is fatal.
+     */
+    boolean allocateSpare(long sequence) {
+        Path spare = options.directory().resolve(LogFormat.spareName(sequence));
+        try {
+            try (NodeFile file = files.openForWriting(spare)) {
+                long size = LogFormat.SEGMENT_HEADER_BYTES + (long) options.preallocateBytes();
+                writeZeros(file, 0, Math.min(size, options.segmentBytes()));
+            }
+            spares.add(spare);
+            return true;
+        } catch (IOException e) {
+            LOG.debug("{} cannot be written, so the log continues in its current segment", spare, e);
+        }
+        try {
+            files.delete(spare);
+        } catch (IOException e) {
+            LOG.debug("{} could not be deleted; the log reuses the file for its next segment", spare, e);
+        }
+        return false;
     }
 
     private void updateBytes() {
+        spareBytes = spares.size() * options.segmentBytes();
         bytes = sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 

@@ -89,6 +89,24 @@ final class SegmentRelease {
         return carried.add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, first, ""));
     }
 
+    /** Implements {@link NodeLog#shrink}. No frame may be partly written. */
+    void shrink() {
+        try {
+            files.deleteSpares();
+            // While an earlier attempt is waiting for a group, further segments would only make the log larger.
+            if (!files.isShrinking()) {
+                if (files.allocateSpare(segments.sequence() + 1)) {
+                    segments.startNext();
+                }
+                files.deleteBefore(segments.sequence());
+            }
+        } catch (Throwable e) {
+            if (!(e instanceof OutOfMemoryError && segments.canRepeat())) {
+                log.poison(e);
+            }
+        }
+    }
+
     /** Frees the segments that {@link #begin} has selected. */
     void finish() {
         try {

@@ -151,6 +151,11 @@ final class SegmentWriter {
         return !undecided;
     }
 
+    /** Starts a new segment although the current segment is not full. */
+    void startNext() {
+        roll(true);
+    }
+
     /** Starts a new segment, so that any data after the current segment's last frame is never read again. */
     void abandonTail() {
         roll(false);

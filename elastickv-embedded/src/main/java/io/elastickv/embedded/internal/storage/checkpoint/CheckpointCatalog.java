@@ -332,6 +332,18 @@ final class CheckpointCatalog {
         throw new IllegalArgumentException("the checkpoint has no sessions file");
     }
 
+    /** Deletes the checkpoints before {@code index}, if there are any. */
+    synchronized void deleteBefore(long index) throws IOException {
+        if (manifests.containsKey(index) && manifests.firstKey() < index) {
+            retain(manifests.tailMap(index).size());
+        }
+    }
+
+    /** Prevents the next checkpoint from reusing any existing file. */
+    synchronized void shareNoFiles() {
+        trusted.clear();
+    }
+
     /** Manifests go first, durably: one without its files would look like damage. */
     synchronized void retain(int count) throws IOException {
         List<Long> doomed = new ArrayList<>();

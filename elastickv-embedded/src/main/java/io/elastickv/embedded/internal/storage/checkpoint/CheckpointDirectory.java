@@ -271,6 +271,19 @@ public final class CheckpointDirectory {
         catalog.retain(count);
     }
 
+    /**
+     * Deletes the checkpoints that are older than the checkpoint at {@code index}. Does nothing if there is no
+     * checkpoint at that index. Files that are held remain until a later call of {@link #retain}.
+     */
+    public void deleteBefore(long index) throws IOException {
+        catalog.deleteBefore(index);
+    }
+
+    /** Makes the next checkpoint write all its files, so that no damaged file can affect it and an earlier one. */
+    public void shareNoFiles() {
+        catalog.shareNoFiles();
+    }
+
     /** Deletes everything, the directory too, held or not. Nothing else may be going on, or follow. */
     public void delete() throws IOException {
         catalog.delete();

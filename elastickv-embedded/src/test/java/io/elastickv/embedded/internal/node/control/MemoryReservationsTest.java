@@ -19,7 +19,6 @@ class MemoryReservationsTest {
             "n1",
             Map.of(),
             () -> new MemoryRoom(false, new Pool(freeBytes, 3_200), Pool.UNLIMITED),
-            shard -> {},
             (node, method, payload, timeoutNanos, callback) -> {},
             () -> nanos);
 

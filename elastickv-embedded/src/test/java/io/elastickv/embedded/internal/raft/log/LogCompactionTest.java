@@ -92,6 +92,72 @@ class LogCompactionTest {
     }
 
     @Test
+    void shrinkingDeletesTheSparesAndEverySegmentThatIsCompactedLater() {
+        FaultyFiles files = new FaultyFiles();
+        Model model = new Model();
+        try (NodeLog log = NodeLog.open(options(files))) {
+            write(log, model, new Model.Step().hardState(1, 3, "n2").hardState(2, 4, null));
+            fill(log, model, 1, 40);
+            write(log, model, new Model.Step().base(1, 20, 1));
+            assertThat(names(files, ".spare")).hasSize(2);
+            log.shrink();
+            log.step();
+            assertThat(names(files, ".spare")).isEmpty();
+            assertThat(log.delaysShrinking(1)).isTrue();
+            assertThat(log.delaysShrinking(2)).isFalse();
+
+            List<String> segments = names(files, ".wal");
+            log.shrink();
+            log.step();
+            assertThat(names(files, ".wal")).as("while the first attempt waits").isEqualTo(segments);
+
+            write(log, model, new Model.Step().base(1, 40, 1));
+            assertThat(log.delaysShrinking(1)).isFalse();
+            assertThat(files.files()).hasSize(1);
+            assertThat(log.diskBytes()).isLessThan(log.smallestDiskBytes());
+        }
+        try (NodeLog log = NodeLog.open(options(files))) {
+            assertThat(model.difference(log)).isNull();
+        }
+    }
+
+    @Test
+    void aPowerCutAtAnyPointOfShrinkingLosesNothing() {
+        for (int operation = 0; operation < 40; operation++) {
+            FaultyFiles files = new FaultyFiles();
+            Model model = new Model();
+            NodeLog log = NodeLog.open(options(files));
+            write(log, model, new Model.Step().hardState(1, 3, "n2"));
+            fill(log, model, 1, 20);
+            write(log, model, new Model.Step().base(1, 20, 1));
+            files.crashAt(files.operations() + operation, new Random(operation));
+            log.shrink();
+            log.step();
+            for (FaultyFiles.Unsynced unsynced : FaultyFiles.Unsynced.values()) {
+                try (NodeLog after = NodeLog.open(options(files.afterPowerCut(unsynced, new Random(operation))))) {
+                    assertThat(model.difference(after))
+                            .as("operation %d, %s", operation, unsynced)
+                            .isNull();
+                }
+            }
+        }
+    }
+
+    @Test
+    void shrinkingOnAFullDiskDoesNotStopTheLog() {
+        FaultyFiles files = new FaultyFiles();
+        Model model = new Model();
+        try (NodeLog log = NodeLog.open(options(files))) {
+            fill(log, model, 1, 1);
+            files.freeBytes(0);
+            log.shrink();
+            log.step();
+            assertThat(log.isPoisoned()).isFalse();
+            assertThat(files.files()).hasSize(1);
+        }
+    }
+
+    @Test
     void aLaggingGroupPinsTheOldestSegmentAndIsNamed() {
         FaultyFiles files = new FaultyFiles();
         Model model = new Model();

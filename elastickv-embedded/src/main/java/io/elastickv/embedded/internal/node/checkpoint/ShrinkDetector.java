@@ -1,0 +1,66 @@
+package io.elastickv.embedded.internal.node.checkpoint;
+
+/**
+ * Detects that a replica's data has shrunk, so that its checkpoints and its log are larger than necessary. The detector
+ * compares the current size with the largest size since space was last reclaimed. It therefore does not matter which
+ * commands removed the data. This class is not thread-safe.
+ */
+final class ShrinkDetector {
+
+    private static final long INITIAL_DELAY_NANOS = 5_000_000_000L;
+
+    /** The longest time to wait for a deletion that is still in progress. */
+    private static final long LONGEST_WAIT_NANOS = 2 * ReclaimDelay.LONGEST_NANOS;
+
+    /** The deleted data must exceed the remaining data divided by this number, which is a fifth of the peak. */
+    private static final int REMAINING_DIVISOR = 4;
+
+    /** A deletion counts as being in progress while it removes the peak divided by this number within each delay. */
+    private static final int PROGRESS_DIVISOR = 64;
+
+    private final long minimumBytes;
+    private final ReclaimDelay delay = new ReclaimDelay(INITIAL_DELAY_NANOS);
+    private long peakBytes;
+    private boolean shrunk;
+    private long shrunkSinceNanos;
+    private long stableBytes;
+    private long stableSinceNanos;
+
+    /**
+     * Creates a detector.
+     *
+     * @param minimumBytes the amount of deleted data that is never worth a checkpoint
+     */
+    ShrinkDetector(long minimumBytes) {
+        this.minimumBytes = minimumBytes;
+    }
+
+    /** Records that the replica has had this size at some time, as a checkpoint on disk shows. */
+    void hadSize(long bytes) {
+        peakBytes = Math.max(peakBytes, bytes);
+    }
+
+    /** Records the replica's current size, and returns whether its space should be reclaimed now. */
+    boolean observe(long nowNanos, long liveBytes) {
+        hadSize(liveBytes);
+        if (peakBytes - liveBytes <= Math.max(minimumBytes, liveBytes / REMAINING_DIVISOR)) {
+            shrunk = false;
+            return false;
+        }
+        if (!shrunk || stableBytes - liveBytes > peakBytes / PROGRESS_DIVISOR) {
+            stableBytes = liveBytes;
+            stableSinceNanos = nowNanos;
+        }
+        if (!shrunk) {
+            shrunk = true;
+            shrunkSinceNanos = nowNanos;
+        }
+        if (nowNanos - stableSinceNanos < delay.nanos(nowNanos) && nowNanos - shrunkSinceNanos < LONGEST_WAIT_NANOS) {
+            return false;
+        }
+        delay.reclaimed(nowNanos);
+        peakBytes = liveBytes;
+        shrunk = false;
+        return true;
+    }
+}

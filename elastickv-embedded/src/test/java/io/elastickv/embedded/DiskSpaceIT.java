@@ -1,0 +1,125 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.PutOptions;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.ShardLoadInfo;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that a node releases the disk space of data that is gone, although nothing is written afterwards. */
+@Timeout(240)
+class DiskSpaceIT {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final int KEYS_PER_SHARD = 100;
+    private static final Bytes LARGE = Bytes.copyOf(new byte[20_000]);
+    private static final Bytes SMALL = Bytes.utf8("small");
+
+    /** The 768 KiB of log that a node leaves alone with these settings, plus small checkpoints. */
+    private static final long EMPTY_BYTES = 850 << 10;
+
+    private static LocalCluster start(int nodes, int shards) {
+        return LocalCluster.builder()
+                .nodes(nodes)
+                .shards(shards)
+                .customize((i, builder) ->
+                        builder.checkpoints(256 << 10, 512 << 20).segmentBytes(256 << 10))
+                .startAndAwaitReady();
+    }
+
+    private static List<Bytes> keysOf(LocalCluster cluster, int shard) {
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> Bytes.utf8("key-" + i))
+                .filter(key -> cluster.shardOf(key) == shard)
+                .limit(KEYS_PER_SHARD)
+                .toList();
+    }
+
+    private static long size(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Arrays.stream(children).mapToLong(DiskSpaceIT::size).sum();
+    }
+
+    private static long dataBytes(LocalCluster cluster, int node) {
+        return size(cluster.directoryOf(node).resolve("wal").toFile())
+                + size(cluster.directoryOf(node).resolve("checkpoints").toFile());
+    }
+
+    private static void awaitSmall(LocalCluster cluster, int node) {
+        Awaitility.await("the disk use of node " + node)
+                .atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(dataBytes(cluster, node)).isLessThan(EMPTY_BYTES));
+    }
+
+    @Test
+    void everyReplicaReleasesTheSpaceOfDeletedExpiredAndOverwrittenValues() {
+        try (LocalCluster cluster = start(3, 4)) {
+            KeyValueStore store = cluster.store(0).withTimeout(Duration.ofSeconds(30));
+            // The fourth shard stays idle, and its only entry is in the oldest log segment.
+            Bytes idle = keysOf(cluster, 3).get(0);
+            store.put(idle, SMALL);
+            keysOf(cluster, 0).forEach(key -> store.put(key, LARGE));
+            keysOf(cluster, 1).forEach(key -> store.put(key, LARGE));
+            keysOf(cluster, 2)
+                    .forEach(key -> store.put(key, LARGE, PutOptions.defaults().expireAfter(Duration.ofHours(1))));
+            Awaitility.await().atMost(PATIENCE).until(() -> dataBytes(cluster, 2) > 6_000_000);
+
+            cluster.stop(2);
+            keysOf(cluster, 0).forEach(store::delete);
+            keysOf(cluster, 1).forEach(key -> store.put(key, SMALL));
+            cluster.advanceClocks(Duration.ofHours(2));
+            awaitSmall(cluster, 0);
+            awaitSmall(cluster, 1);
+            assertThat(cluster.node(0).cluster().loads(Duration.ofSeconds(10)).shards())
+                    .extracting(ShardLoadInfo::sizeBytes)
+                    .hasSize(4)
+                    .allMatch(bytes -> bytes < 10_000);
+
+            // The node that missed the deletions fetches small snapshots and discards its large checkpoints.
+            cluster.restart(2);
+            awaitSmall(cluster, 2);
+            assertThat(cluster.store(2).size()).isEqualTo(KEYS_PER_SHARD + 1);
+            assertThat(cluster.store(2).get(idle, ReadConsistency.local())).isPresent();
+        }
+    }
+
+    @Test
+    void aSingleNodeStillSurvivesADamagedCheckpointAfterReleasingSpace() throws IOException {
+        try (LocalCluster cluster = start(1, 1)) {
+            KeyValueStore store = cluster.store(0).withTimeout(Duration.ofSeconds(30));
+            List<Bytes> keys = keysOf(cluster, 0);
+            keys.forEach(key -> store.put(key, LARGE));
+            store.clear();
+            keys.forEach(key -> store.put(key, SMALL));
+            awaitSmall(cluster, 0);
+            cluster.stop(0);
+
+            // File names are ascending numbers, so the last bucket file belongs to the newest checkpoint.
+            File[] files =
+                    cluster.directoryOf(0).resolve("checkpoints/0").toFile().listFiles();
+            File newest = Arrays.stream(files)
+                    .filter(file -> file.getName().endsWith(".bucket"))
+                    .max(Comparator.comparing(File::getName))
+                    .orElseThrow();
+            Files.write(newest.toPath(), new byte[(int) newest.length()]);
+            cluster.restart(0);
+            cluster.awaitReady();
+            assertThat(cluster.store(0).size()).isEqualTo(KEYS_PER_SHARD);
+        }
+    }
+}
