@@ -16,9 +16,8 @@ public interface GroupSnapshots {
      * @param term the term of the last included entry
      * @param bytes the size in bytes
      * @param keys the number of keys in the state
-     * @param epoch a counter that increases whenever the set of slots that the shard owns changes
      */
-    record Snapshot(long index, long term, long bytes, long keys, long epoch) {}
+    record Snapshot(long index, long term, long bytes, long keys) {}
 
     /**
      * Creates a copy-on-write view of the current state. This method is called on the group's event loop and takes only

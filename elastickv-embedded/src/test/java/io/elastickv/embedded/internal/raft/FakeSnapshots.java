@@ -48,7 +48,7 @@ public final class FakeSnapshots implements GroupSnapshots {
                 if (writeFailure != null) {
                     throw writeFailure;
                 }
-                kept.add(0, new Snapshot(index, term, 100, 7, 1));
+                kept.add(0, new Snapshot(index, term, 100, 7));
                 while (kept.size() > retained) {
                     kept.remove(kept.size() - 1);
                 }
@@ -109,7 +109,7 @@ public final class FakeSnapshots implements GroupSnapshots {
         boolean closed;
 
         Arrived(long index, long term, Configuration configuration, Runnable onInstall) {
-            this.snapshot = new Snapshot(index, term, 100, 7, 1);
+            this.snapshot = new Snapshot(index, term, 100, 7);
             this.configuration = configuration;
             this.onInstall = onInstall;
         }

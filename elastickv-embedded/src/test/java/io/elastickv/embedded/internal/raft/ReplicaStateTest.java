@@ -159,7 +159,7 @@ class ReplicaStateTest {
             commit(replica, "c");
             save(replica, "second");
             assertThat(replica.group.status().checkpoints())
-                    .containsExactly(new Snapshot(4, 1, 100, 7, 1), new Snapshot(3, 1, 100, 7, 1));
+                    .containsExactly(new Snapshot(4, 1, 100, 7), new Snapshot(3, 1, 100, 7));
             replica.manual.run(() -> replica.group.compact(false));
             assertThat(replica.group.status().firstIndex()).isEqualTo(4);
             replica.manual.runUntil(
@@ -293,7 +293,7 @@ class ReplicaStateTest {
             assertThat(state.closed).isTrue();
             assertThat(replica.group.status().appliedIndex()).isEqualTo(12);
             assertThat(replica.group.status().firstIndex()).isEqualTo(13);
-            assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(12, 1, 100, 7, 1));
+            assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(12, 1, 100, 7));
             replica.receive("n2", append(1, 12, 1, 13, command(13, 1, "a")));
             replica.manual.runUntil(() -> replica.applied.contains("a"));
             assertThat(replica.applied).containsExactly("state", "a");
@@ -389,7 +389,7 @@ class ReplicaStateTest {
             replica.manual.run();
             assertThat(state.installed).isTrue();
             assertThat(recorded).last().isEqualTo("own saved 1 of term 1");
-            assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(12, 1, 100, 7, 1));
+            assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(12, 1, 100, 7));
         }
     }
 

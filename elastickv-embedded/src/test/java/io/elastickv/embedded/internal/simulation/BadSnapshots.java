@@ -68,12 +68,7 @@ final class BadSnapshots implements GroupSnapshots {
                 }
                 List<Snapshot> kept = new ArrayList<>();
                 for (CheckpointManifest manifest : replica.directory.manifests()) {
-                    kept.add(new Snapshot(
-                            manifest.index(),
-                            manifest.term(),
-                            manifest.totalBytes(),
-                            manifest.keys(),
-                            manifest.epoch()));
+                    kept.add(new Snapshot(manifest.index(), manifest.term(), manifest.totalBytes(), manifest.keys()));
                 }
                 return kept;
             }

@@ -108,8 +108,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     public static Snapshot snapshot(CheckpointManifest manifest) {
-        return new Snapshot(
-                manifest.index(), manifest.term(), manifest.totalBytes(), manifest.keys(), manifest.epoch());
+        return new Snapshot(manifest.index(), manifest.term(), manifest.totalBytes(), manifest.keys());
     }
 
     // ---- writing checkpoints
