@@ -66,6 +66,7 @@ final class ArchitectureTest {
             "routing",
             "shard",
             "system",
+            "storage.memory",
             "storage",
             "storage.engine",
             "storage.checkpoint",
@@ -159,7 +160,7 @@ final class ArchitectureTest {
 
     @Test
     void theApiIsUsedOnlyWhereCallersAreServed() {
-        for (String layer : LAYERS.subList(LAYERS.indexOf("storage"), LAYERS.indexOf("common"))) {
+        for (String layer : LAYERS.subList(LAYERS.indexOf("storage.memory"), LAYERS.indexOf("common"))) {
             check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
         }
     }

@@ -41,8 +41,7 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
         List<SlotRange> slots = machine.ownership().slots().ranges();
         List<byte[]> keys = new ArrayList<>();
         for (byte[] wanted : BackupContents.prefixesFor(prefix)) {
-            slots.forEach(
-                    range -> keys.addAll(store.index().keys(range.first(), range.last(), wanted, MAX_ENTRIES + 1)));
+            slots.forEach(range -> keys.addAll(store.keys(range.first(), range.last(), wanted, MAX_ENTRIES + 1)));
         }
         if (keys.size() > MAX_ENTRIES) {
             return Optional.empty();
@@ -50,7 +49,7 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
         List<MergeChunk.Entry> entries = new ArrayList<>();
         long bytes = 0;
         for (byte[] key : keys) {
-            StoredValue entry = Objects.requireNonNull(store.peek(KeySlot.of(key), key));
+            StoredValue entry = Objects.requireNonNull(store.get(KeySlot.of(key), key));
             bytes += key.length + entry.value().length;
             if (bytes > MAX_BYTES) {
                 return Optional.empty();

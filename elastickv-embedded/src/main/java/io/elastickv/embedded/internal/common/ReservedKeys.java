@@ -6,11 +6,12 @@ import io.elastickv.api.KeySlot;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Defines the keys that a shard treats specially (ADR 0029). Map keys are ordinary keys that the shard also keeps in
- * sorted order. System keys hold the state of watches, locks and transactions, and are hidden from applications.
+ * Defines the keys that a shard treats specially (ADR 0029). Map keys are ordinary keys that the shard also counts for
+ * each map. System keys hold the state of watches, locks and transactions, and are hidden from applications.
  *
  * <p>A system key has the layout {@code prefix, kind, "{", slot tag, "}", name, CRC32C}. A key that has the prefix but
  * no valid checksum is an ordinary key, so applications can still use keys that start with the prefix.
@@ -54,6 +55,11 @@ public final class ReservedKeys {
      */
     public static byte[] mapPrefix(String name) {
         return (MAP_TEXT + name.replace("%", "%25").replace(":", "%3A").replace("{", "%7B") + ":").getBytes(UTF_8);
+    }
+
+    /** Returns the common prefix of all map keys and the common prefix of all system keys. */
+    public static List<byte[]> prefixes() {
+        return List.of(MAP.clone(), SYSTEM.clone());
     }
 
     public static boolean isOfMap(byte[] key) {

@@ -38,7 +38,7 @@ public final class MemoryGuard {
     /** A full node accepts writes again when its data falls below this fraction of the amount that filled it. */
     private static final double RESUME_BELOW = 0.9;
 
-    /** The limit for data on the heap. Even with off-heap storage, the keys of maps are indexed on the heap. */
+    /** The limit for data on the heap. With off-heap storage, that data is only a set of counters for each map. */
     private static final long HEAP_BYTES =
             MemoryLimits.heapDataBytes(Runtime.getRuntime().maxMemory());
 
@@ -107,8 +107,8 @@ public final class MemoryGuard {
 
     /**
      * Returns how much data the node can store. The caller uses the result to decide how much memory may hold past
-     * changes for watchers. Keys are indexed on the heap, so the heap size limits the result even with off-heap
-     * storage.
+     * changes for watchers. The positions of these changes are indexed on the heap, so the heap size limits the result
+     * even with off-heap storage.
      */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, HEAP_BYTES);

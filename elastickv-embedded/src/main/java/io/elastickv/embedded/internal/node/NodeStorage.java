@@ -17,9 +17,9 @@ import io.elastickv.embedded.internal.node.replica.RunningReplicas;
 import io.elastickv.embedded.internal.node.replica.ShardFactory;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
-import io.elastickv.embedded.internal.node.replica.SplitCleanup;
 import io.elastickv.embedded.internal.node.replica.SplitListener;
 import io.elastickv.embedded.internal.node.replica.SplitOffs;
+import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.EventLoop;
@@ -202,8 +202,7 @@ public final class NodeStorage implements AutoCloseable {
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::checkChildren);
         threads.everyUnlessIdle(
-                NodeCheckpoints.POLL_MILLIS,
-                new SplitCleanup(self, this::states, threads.readers(), System::nanoTime)::poll);
+                NodeCheckpoints.POLL_MILLIS, new StorageUpkeep(this::states, threads.upkeep(), System::nanoTime)::poll);
         threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reopenFailed);
         threads.every(LOCK_RENEWAL_MILLIS, () -> {
             String why = directory.renewLock();

@@ -92,12 +92,6 @@ final class AppliedState {
         }
     }
 
-    /** See {@link ShardStateMachine#moveSplitEntries}. */
-    boolean moveSplitEntries(int entries) {
-        boolean more = given != null && given.store().moveEntries(entries);
-        return store.moveEntries(entries) || more;
-    }
-
     /** Frees the stores. Blocks until their readers have finished. */
     void close() {
         store.close();

@@ -3,9 +3,8 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.MergeChunk;
-import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.storage.ScanResult;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,19 +16,7 @@ import java.util.function.Predicate;
  */
 final class ChunkReader {
 
-    /**
-     * The number of keys per scan page. Pages are large because, for each page, the store reads the whole bucket (the
-     * map that holds the page's keys) again.
-     */
-    private static final int KEYS_PER_PAGE = 16_384;
-
-    /**
-     * The scan ID for slots that are read-only. With this ID, later pages of a scan reuse the list of keys that the
-     * store built for an earlier page.
-     */
-    private static final int FROZEN = 1;
-
-    private static final int FRESH = 0;
+    private static final int KEYS_PER_READ = 256;
 
     /**
      * The maximum number of entries that a merge moves in one chunk. While the receiving shard inserts a chunk, all
@@ -43,7 +30,7 @@ final class ChunkReader {
     /** Returns the entries of the given slots, which must be read-only. */
     static List<MergeChunk.Entry> read(ShardStore store, int first, int last) {
         List<MergeChunk.Entry> entries = new ArrayList<>();
-        forEach(store, first, last, FROZEN, entry -> entries.add(entry));
+        forEach(store, first, last, entry -> entries.add(entry));
         return entries;
     }
 
@@ -60,7 +47,7 @@ final class ChunkReader {
         int[] slot = {first};
         int[] fits = {last};
         int[] count = {0};
-        forEach(store, first, last, FRESH, entry -> {
+        forEach(store, first, last, entry -> {
             int of = KeySlot.of(entry.key());
             if (of != slot[0] && sum[0] > bytes) {
                 // The first slot alone exceeds the target size, so the chunk consists of only that slot.
@@ -78,21 +65,22 @@ final class ChunkReader {
         return fits[0];
     }
 
-    /** Passes entries to {@code visitor} until it returns false. Returns whether all entries were visited. */
-    private static boolean forEach(
-            ShardStore store, int first, int last, int scanId, Predicate<MergeChunk.Entry> visitor) {
-        long order = ScanPosition.order(first, 0);
-        long end = ScanPosition.order(last + 1, 0);
-        while (order < end) {
-            ScanResult page = store.scanAll(order, end, scanId, KEYS_PER_PAGE);
-            for (byte[] key : page.keys()) {
-                StoredValue value = store.get(KeySlot.of(key), key).value();
+    /** Passes entries to {@code visitor} until it returns false. */
+    private static void forEach(ShardStore store, int first, int last, Predicate<MergeChunk.Entry> visitor) {
+        int slot = first;
+        KeyInterval unread = KeyInterval.ALL;
+        while (slot <= last) {
+            KeyInterval interval = unread;
+            List<byte[]> keys = store.read(slot, reader -> reader.keys(interval, false, KEYS_PER_READ));
+            for (byte[] key : keys) {
+                StoredValue value = store.get(slot, key);
                 if (value != null && !visitor.test(new MergeChunk.Entry(key, value))) {
-                    return false;
+                    return;
                 }
             }
-            order = page.nextOrder();
+            boolean more = keys.size() == KEYS_PER_READ;
+            unread = more ? unread.after(keys.get(keys.size() - 1)) : KeyInterval.ALL;
+            slot += more ? 0 : 1;
         }
-        return true;
     }
 }

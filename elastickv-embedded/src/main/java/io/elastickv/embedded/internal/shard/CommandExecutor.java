@@ -175,10 +175,10 @@ final class CommandExecutor {
         StoredValue previous = null;
         EntryInfo present;
         if (put.returnPrevious() || put.condition() instanceof Precondition.ValueIs) {
-            previous = unlessExpired(store.peek(slot, put.key()), now);
+            previous = unlessExpired(store.get(slot, put.key()), now);
             present = infoOf(previous);
         } else {
-            present = unlessExpired(store.peekInfo(slot, put.key()), now);
+            present = unlessExpired(store.describe(slot, put.key()), now);
         }
         StoredValue returned = put.returnPrevious() ? previous : null;
         if (!holds(put.condition(), present, previous)) {
@@ -204,10 +204,10 @@ final class CommandExecutor {
         StoredValue previous = null;
         EntryInfo present;
         if (delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs) {
-            previous = unlessExpired(store.peek(slot, delete.key()), now);
+            previous = unlessExpired(store.get(slot, delete.key()), now);
             present = infoOf(previous);
         } else {
-            present = unlessExpired(store.peekInfo(slot, delete.key()), now);
+            present = unlessExpired(store.describe(slot, delete.key()), now);
         }
         StoredValue returned = delete.returnPrevious() ? previous : null;
         if (present == null) {
@@ -226,7 +226,7 @@ final class CommandExecutor {
     }
 
     private CommandResult increment(long index, long now, int slot, byte[] key, long delta, ExpiryChange expiryOfNew) {
-        StoredValue present = unlessExpired(store.peek(slot, key), now);
+        StoredValue present = unlessExpired(store.get(slot, key), now);
         long value;
         try {
             value = present == null ? 0 : DecimalIntegers.parse(present.value());
@@ -248,7 +248,7 @@ final class CommandExecutor {
     }
 
     private boolean expire(long now, int slot, Expire expire) {
-        EntryInfo present = unlessExpired(store.peekInfo(slot, expire.key()), now);
+        EntryInfo present = unlessExpired(store.describe(slot, expire.key()), now);
         if (present == null) {
             return false;
         }
@@ -283,17 +283,17 @@ final class CommandExecutor {
                 results.add(delete(now, slot, delete));
             } else if (step instanceof Expire expire) {
                 boolean applied = expire(now, slot, expire);
-                EntryInfo present = unlessExpired(store.peekInfo(slot, expire.key()), now);
+                EntryInfo present = unlessExpired(store.describe(slot, expire.key()), now);
                 results.add(new Written(applied, present == null ? 0 : present.version(), null));
             } else if (step instanceof IncrementOrCreate increment) {
                 boolean applied = increment(index, now, slot, increment) instanceof CommandResult.Incremented;
-                EntryInfo present = unlessExpired(store.peekInfo(slot, step.key()), now);
+                EntryInfo present = unlessExpired(store.describe(slot, step.key()), now);
                 results.add(new Written(
                         applied,
                         present == null ? 0 : present.version(),
-                        applied ? unlessExpired(store.peek(slot, step.key()), now) : null));
+                        applied ? unlessExpired(store.get(slot, step.key()), now) : null));
             } else {
-                StoredValue value = unlessExpired(store.peek(slot, step.key()), now);
+                StoredValue value = unlessExpired(store.get(slot, step.key()), now);
                 results.add(new Written(value != null, value == null ? 0 : value.version(), value));
             }
         }
@@ -305,10 +305,10 @@ final class CommandExecutor {
             return system.leases.isHeld(requirement.key(), held.token());
         }
         if (requirement.condition() instanceof Precondition.ValueIs) {
-            StoredValue value = unlessExpired(store.peek(slot, requirement.key()), now);
+            StoredValue value = unlessExpired(store.get(slot, requirement.key()), now);
             return holds(requirement.condition(), infoOf(value), value);
         }
-        return holds(requirement.condition(), unlessExpired(store.peekInfo(slot, requirement.key()), now), null);
+        return holds(requirement.condition(), unlessExpired(store.describe(slot, requirement.key()), now), null);
     }
 
     /**
@@ -323,7 +323,7 @@ final class CommandExecutor {
         Map<Bytes, Integer> lengths = new HashMap<>();
         for (Command.Step step : steps) {
             int length = lengths.computeIfAbsent(UnsafeBytes.wrap(step.key()), key -> {
-                EntryInfo present = unlessExpired(store.peekInfo(slot, step.key()), now);
+                EntryInfo present = unlessExpired(store.describe(slot, step.key()), now);
                 return present == null ? 0 : present.valueLength();
             });
             if (step instanceof IncrementOrCreate) {
@@ -357,7 +357,7 @@ final class CommandExecutor {
             if (!owned.contains(slot) || system.intents.blocker(key, true, now) != null) {
                 continue;
             }
-            EntryInfo present = store.peekInfo(slot, key);
+            EntryInfo present = store.describe(slot, key);
             if (present != null && Timed.isExpired(present.expiresAtMillis(), now)) {
                 store.beginWrite(slot);
                 system.remove(slot, key);

@@ -9,8 +9,8 @@ import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ScanResult;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
-import io.elastickv.embedded.internal.storage.TimedValues;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
@@ -67,22 +67,24 @@ final class QueryExecutor {
             return scan(ScanPosition.ofCursor(scan.cursor()), scan.limit());
         }
         if (query instanceof Query.Size) {
-            return new QueryResult.Count(store.size() - system.entries.count());
+            return new QueryResult.Count(owned.isEmpty() ? 0 : store.countKeys(owned.first(), owned.last()));
         }
         if (query instanceof Query.SlotSize size) {
             return owned.contains(size.slot())
-                    ? new QueryResult.Count(
-                            (long) store.sizeOfSlot(size.slot()) - store.index().systemKeys(size.slot(), size.slot()))
+                    ? new QueryResult.Count(store.countKeys(size.slot(), size.slot()))
                     : wrongShard;
         }
         if (query instanceof Query.CountSlots count) {
             return count(count.first(), count.last());
         }
         if (query instanceof Query.SlotKeys keys) {
-            return owned.contains(keys.slot()) ? keys(store.keysOfSlot(keys.slot(), keys.limit())) : wrongShard;
+            return owned.contains(keys.slot())
+                    ? store.read(keys.slot(), slot -> KeyListing.ofSlot(slot, keys.limit()))
+                    : wrongShard;
         }
-        byte[] key = store.randomKey(((Query.RandomKey) query).seed());
-        return new QueryResult.Keys(key == null ? List.of() : List.of(key));
+        long seed = ((Query.RandomKey) query).seed();
+        return new QueryResult.Keys(
+                owned.isEmpty() ? List.of() : KeyListing.randomKey(store, owned.first(), owned.last(), seed));
     }
 
     private @Nullable Blocker blocker(Query query, long readTimeMillis) {
@@ -95,18 +97,12 @@ final class QueryExecutor {
         return query instanceof Query.GetMany many ? system.intents.blocker(many.keys(), false, readTimeMillis) : null;
     }
 
-    private static QueryResult keys(List<byte[]> found) {
-        return sizeOf(found) + (long) found.size() * CommandLimits.ANSWER_ITEM_BYTES > CommandLimits.MAX_ANSWER_BYTES
-                ? TOO_LARGE
-                : new QueryResult.Keys(found);
-    }
-
     private QueryResult get(byte[] key, long readTimeMillis, boolean linearizable) {
         int slot = KeySlot.of(key);
         if (!owned.contains(slot)) {
             return wrongShard;
         }
-        Timed<StoredValue> read = store.get(slot, key);
+        Timed<StoredValue> read = get(slot, key);
         StoredValue value = read.value();
         meter.read(slot, key, sizeOf(key, value));
         if (value == null || Timed.isExpired(value.expiresAtMillis(), read.logTimeMillis())) {
@@ -123,7 +119,8 @@ final class QueryExecutor {
         if (!owned.contains(slot)) {
             return wrongShard;
         }
-        Timed<EntryInfo> read = store.describe(slot, key);
+        Timed<EntryInfo> read =
+                store.read(slot, reader -> new Timed<EntryInfo>(reader.describe(key), reader.logTimeMillis()));
         EntryInfo entry = read.value();
         meter.read(slot, key, key.length);
         if (entry == null || Timed.isExpired(entry.expiresAtMillis(), read.logTimeMillis())) {
@@ -155,19 +152,21 @@ final class QueryExecutor {
         long left = CommandLimits.MAX_ANSWER_BYTES - (long) keys.size() * CommandLimits.ANSWER_ITEM_BYTES;
         if (oneSlot && !keys.isEmpty()) {
             int slot = KeySlot.of(keys.get(0));
-            TimedValues read = store.getAll(slot, keys, left);
-            if (read == null) {
+            long maxBytes = left;
+            Timed<List<@Nullable StoredValue>> read = store.read(slot, reader -> getAll(reader, keys, maxBytes));
+            List<@Nullable StoredValue> found = read.value();
+            if (found == null) {
                 return TOO_LARGE;
             }
             for (int i = 0; i < keys.size(); i++) {
-                StoredValue value = read.values().get(i);
+                StoredValue value = found.get(i);
                 meter.read(slot, keys.get(i), sizeOf(keys.get(i), value));
                 neededMillis = Math.max(neededMillis, add(value, read.logTimeMillis(), readTimeMillis, values));
             }
         } else {
             for (byte[] key : keys) {
                 int slot = KeySlot.of(key);
-                Timed<StoredValue> read = store.get(slot, key);
+                Timed<StoredValue> read = get(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
                 // The keys are in different slots. Each key and its value count four times toward the response limit,
@@ -183,6 +182,26 @@ final class QueryExecutor {
         return linearizable && neededMillis != NO_TIME
                 ? new QueryResult.NeedsTime(neededMillis)
                 : new QueryResult.Values(values, oneSlot);
+    }
+
+    private Timed<StoredValue> get(int slot, byte[] key) {
+        return store.read(slot, reader -> new Timed<StoredValue>(reader.get(key), reader.logTimeMillis()));
+    }
+
+    /** Reads several keys of a slot. The result has no list if the values are longer than {@code maxBytes} in total. */
+    private static Timed<List<@Nullable StoredValue>> getAll(SlotReader slot, List<byte[]> keys, long maxBytes) {
+        long logTimeMillis = slot.logTimeMillis();
+        List<@Nullable StoredValue> values = new ArrayList<>(keys.size());
+        long bytes = 0;
+        for (byte[] key : keys) {
+            StoredValue value = slot.get(key);
+            bytes += value == null ? 0 : value.value().length;
+            if (bytes > maxBytes) {
+                return new Timed<>(null, logTimeMillis);
+            }
+            values.add(value);
+        }
+        return new Timed<>(values, logTimeMillis);
     }
 
     private static int sizeOf(byte[] key, @Nullable StoredValue value) {
@@ -222,8 +241,7 @@ final class QueryExecutor {
             return wrongShard;
         }
         int end = Math.min(last, owned.endOfRun(first));
-        return new QueryResult.Counted(
-                store.sizeOfSlots(first, end) - store.index().systemKeys(first, end), end);
+        return new QueryResult.Counted(store.countKeys(first, end), end);
     }
 
     private QueryResult scan(ScanPosition from, int limit) {
@@ -231,7 +249,7 @@ final class QueryExecutor {
             return wrongShard;
         }
         int behindRun = owned.endOfRun(from.slot()) + 1;
-        ScanResult found = store.scan(from.order(), ScanPosition.order(behindRun, 0), from.scanId(), limit);
+        ScanResult found = store.scan(from.order(), ScanPosition.order(behindRun, 0), limit);
         meter.scanned(from.slot(), sizeOf(found.keys()));
         int slot = (int) (found.nextOrder() >>> 32);
         long next = slot == ScanPosition.SLOTS

@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import io.elastickv.embedded.internal.system.SystemState;
 import java.io.IOException;
 import java.util.List;
@@ -104,7 +105,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /** Creates a state machine with a new, empty store for the given slots. */
     public static ShardStateMachine create(
             int shardId, long epoch, SlotRanges owned, StorageEngine engine, StorageOptions options) {
-        ShardStore store = new ShardStore(engine, options, owned.first(), owned.last(), KeySlot::of);
+        ShardStore store = new MemoryStore(engine, options, owned.first(), owned.last(), KeySlot::of);
         return new ShardStateMachine(shardId, epoch, owned, store, SessionLimits.FIRST);
     }
 
@@ -157,10 +158,6 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         ShardStore store = present.store;
         SessionTable sessions = present.sessions;
         store.beginCommand(index);
-        GivenChunk given = present.given;
-        if (given != null) {
-            given.store().beginCommand(index);
-        }
         Command command = envelope.command();
         long now = Math.max(store.logTimeMillis(), envelope.timeMillis());
         if (command instanceof Command.AdvanceTime advance) {
@@ -212,33 +209,19 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return present.executor.execute(command);
     }
 
-    /** Returns whether {@link #findEntriesToMove} has work to do. May be called from any thread. */
-    public boolean hasEntriesToFind() {
-        return state.store.hasEntriesToFind();
+    /** See {@link ShardStore#needsMaintenance}. May be called from any thread. */
+    public boolean needsMaintenance() {
+        return state.store.needsMaintenance();
     }
 
-    /**
-     * Finds the key-value entries that must still be moved after a split, for both this shard and the shards that were
-     * split off from it. Directly after a split, the old and the new shard share a storage bucket.
-     * {@link #moveSplitEntries} later moves their entries into separate buckets.
-     *
-     * <p>The moving cannot start until this search has finished, and the shards use extra memory in the meantime. The
-     * search takes about a microsecond per entry, and may run on any thread that is allowed to block.
-     */
-    public void findEntriesToMove() {
-        state.store.findEntriesToMove();
+    /** See {@link ShardStore#maintain}. May be called from any thread that is allowed to block. */
+    public boolean maintain() {
+        return state.store.maintain();
     }
 
-    /**
-     * Moves some key-value entries out of the storage buckets that two shards still share after a split. Call this
-     * method on the apply thread when that thread is idle. A busy shard makes progress without this method, because
-     * applying a command also moves a few entries.
-     *
-     * @param entries the maximum number of entries to move; each takes one or two microseconds
-     * @return whether more entries remain
-     */
-    public boolean moveSplitEntries(int entries) {
-        return state.moveSplitEntries(entries);
+    /** See {@link ShardStore#compact}. May be called from any thread that is allowed to block. */
+    public void compact() {
+        state.store.compact();
     }
 
     /**

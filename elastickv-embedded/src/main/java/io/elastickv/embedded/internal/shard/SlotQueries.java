@@ -8,7 +8,8 @@ import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.storage.KeyIndex;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotQueries {
     private static final byte[] NOTHING = {};
+    private static final int KEYS_PER_READ = 128;
     private static final int PAGE_ENTRIES = 1_000;
     private static final int COUNTED_ENTRIES = 100_000;
     private static final long PAGE_BYTES = 1 << 20;
@@ -65,7 +67,7 @@ final class SlotQueries {
         List<SlotAnswer.Observed.Seen> seen = new ArrayList<>();
         for (byte[] key : query.keys()) {
             StoredValue value = found.values().get(seen.size());
-            EntryInfo evenExpired = state.store.peekInfo(query.slot(), key);
+            EntryInfo evenExpired = state.store.describe(query.slot(), key);
             seen.add(new SlotAnswer.Observed.Seen(
                     value == null || query.withValues() ? value : withoutValue(evenExpired),
                     evenExpired == null ? state.system.removals.absentSince(key, version) : evenExpired.version()));
@@ -81,16 +83,18 @@ final class SlotQueries {
         List<MergeChunk.Entry> found = new ArrayList<>();
         long count = 0;
         long bytes = 0;
-        KeyIndex index = store.index();
-        for (int slot = index.nextSlot(query.slot(), query.prefix());
-                slot <= last;
-                slot = index.nextSlot(slot + 1, query.prefix())) {
-            byte[] key = slot == query.slot() ? query.afterKey() : NOTHING;
-            while ((key = index.next(slot, query.prefix(), key)) != null) {
+        KeyInterval ofMap = KeyInterval.withPrefix(query.prefix());
+        int slot = store.nextSlot(query.slot(), query.prefix());
+        KeyInterval unread =
+                slot == query.slot() && query.afterKey().length > 0 ? ofMap.after(query.afterKey()) : ofMap;
+        while (slot <= last) {
+            KeyInterval interval = unread;
+            List<byte[]> keys = store.read(slot, reader -> reader.keys(interval, false, KEYS_PER_READ));
+            for (byte[] key : keys) {
                 StoredValue value = query.detail() == Detail.VALUES
-                        ? store.get(slot, key).value()
-                        : withoutValue(store.describe(slot, key).value());
-                if (value == null || Timed.isExpired(value.expiresAtMillis(), now)) {
+                        ? store.get(slot, key)
+                        : withoutValue(store.describe(slot, key));
+                if (value == null || Timed.isExpired(value.expiresAtMillis(), now) || ReservedKeys.isSystem(key)) {
                     continue;
                 }
                 if (query.detail() != Detail.COUNT) {
@@ -100,6 +104,12 @@ final class SlotQueries {
                 if (++count == COUNTED_ENTRIES || found.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {
                     return new SlotAnswer.Entries(count, found, slot, key);
                 }
+            }
+            if (keys.size() == KEYS_PER_READ) {
+                unread = ofMap.after(keys.get(keys.size() - 1));
+            } else {
+                unread = ofMap;
+                slot = store.nextSlot(slot + 1, query.prefix());
             }
         }
         return new SlotAnswer.Entries(count, found, last + 1, NOTHING);

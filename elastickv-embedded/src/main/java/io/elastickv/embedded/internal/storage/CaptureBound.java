@@ -1,28 +1,28 @@
 package io.elastickv.embedded.internal.storage;
 
 /**
- * How many bytes of changed entries a capture may hold. A capture that needed more fails, and lets the next one have
- * twice as much, up to a limit: if more is written than the pass over the state keeps up with, it would otherwise fail
- * for ever, and the log grow. Thread-safe.
+ * The memory that a snapshot may use for the old versions of entries that change while the snapshot is open. A snapshot
+ * that needs more memory fails, and the limit doubles for the next snapshot, up to a maximum. Without the doubling,
+ * every checkpoint of a busy shard could fail, and the shard's log would grow forever. Thread-safe.
  */
 public final class CaptureBound {
 
-    private final long most;
+    private final long maxBytes;
     private volatile long bytes;
 
-    /** A bound of {@code bytes} that grows up to {@code most}. */
-    public CaptureBound(long bytes, long most) {
+    /** Creates a limit that starts at {@code bytes} and can grow to {@code maxBytes}. */
+    public CaptureBound(long bytes, long maxBytes) {
         this.bytes = bytes;
-        this.most = Math.max(bytes, most);
+        this.maxBytes = Math.max(bytes, maxBytes);
     }
 
-    /** What a capture that begins now may hold. */
+    /** Returns the limit for a snapshot that is opened now. */
     public long bytes() {
         return bytes;
     }
 
-    /** A capture with this bound has needed more. */
-    void exceeded(long bound) {
-        bytes = Math.max(bytes, Math.min(2 * bound, most));
+    /** Records that a snapshot has failed because it needed more than {@code limitBytes}. */
+    public void exceeded(long limitBytes) {
+        bytes = Math.max(bytes, Math.min(2 * limitBytes, maxBytes));
     }
 }

@@ -3,9 +3,8 @@ package io.elastickv.embedded.internal.storage;
 import java.util.List;
 
 /**
- * Keys in scan order.
+ * One page of {@link ShardStore#scan}.
  *
- * @param keys some keys
- * @param nextOrder where to go on; the end that was asked for if there are no more
+ * @param nextOrder the position at which the next page starts, or the requested end if there are no more keys
  */
 public record ScanResult(List<byte[]> keys, long nextOrder) {}

@@ -1,504 +1,232 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
-import io.elastickv.embedded.internal.storage.engine.LargeValue;
-import io.elastickv.embedded.internal.storage.engine.ReaderGate;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
-import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.ToIntFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one shard's replica, in a {@linkplain BucketList list of buckets}.
+ * Stores the entries of one shard replica, ordered by slot and then by key. This interface is the seam between the
+ * replicated state machine and a storage engine (ADR 0038).
  *
- * <p>The methods of the first part are for the apply thread alone; those of the second are for any number of other
- * threads beside it. What such a thread reads of one slot is the state between two commands: the apply thread brackets
- * every change with {@link #beginWrite} and {@link #endWrite}.
+ * <p>One thread, the apply thread, modifies the store. Any number of threads may read concurrently. The apply thread
+ * encloses its changes to a slot in {@link #beginWrite} and {@link #endWrite}, and readers see either all or none of
+ * the enclosed changes.
  *
- * <p>Entries that are expired are entries like any others here; the log's time is kept here only so that it can be read
- * together with an entry.
+ * <p>The store keeps an expired entry until a command removes it. Unless a method says otherwise, the method treats an
+ * expired entry like any other entry.
+ *
+ * <p>A read throws {@link SlotMovedException} if its slot has been handed to another store. A read throws
+ * {@link StorageException} if the store is closed or has failed. A {@code StorageException} from a write is fatal for
+ * the replica.
  */
-public final class ShardStore implements AutoCloseable {
+public interface ShardStore extends AutoCloseable {
 
-    /** Returned in place of an expiry time: there was no such key. */
-    public static final long ABSENT = Bucket.ABSENT;
+    /** Returned instead of an expiry time if the key does not exist. */
+    long ABSENT = -1;
 
-    private static final int TORN_ATTEMPTS = 4;
+    // ---- Writes. Only the apply thread may call these methods. ----
 
-    /** Each command moves so many entries after a split: some 5 us more while that lasts. */
-    private static final int ENTRIES_PER_COMMAND = 2;
+    /** Announces that the following changes belong to the log entry at {@code index}. */
+    void beginCommand(long index);
 
-    private final BucketList buckets;
-    private final ReaderGate gate;
-    private final SlotKeyCounts keys;
-    private final ActiveCaptures captures;
-    private final EntryMigration migration;
-    private final SlotStamps stamps;
-    private final AtomicLong logTimeMillis;
-    private final KeyScanner scanner;
-    private final ExpirySweep expiry;
-    /** Of the apply thread. */
-    private long commandIndex;
+    /** Sets the log time, which is the largest timestamp of all applied commands. The time must not decrease. */
+    void advanceTime(long millis);
+
+    /** Starts an atomic batch of changes to one slot. Batches cannot be nested. */
+    void beginWrite(int slot);
+
+    /** Ends the batch and makes all its changes visible to readers. */
+    void endWrite(int slot);
 
     /**
-     * An empty store.
+     * Inserts or replaces an entry, inside a batch. The store takes ownership of the arrays.
      *
-     * @param engine what keeps the entries
-     * @param options sizes
-     * @param firstSlot the first slot that can be stored
-     * @param lastSlot the last, included
-     * @param slotOf the slot of a key
+     * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
      */
-    public ShardStore(
-            StorageEngine engine, StorageOptions options, int firstSlot, int lastSlot, ToIntFunction<byte[]> slotOf) {
-        this(new BucketList(engine, options, firstSlot, lastSlot, slotOf), 0, 0);
-    }
+    void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis);
 
-    /** A store of buckets that pass to it, as the log's entry at {@code commandIndex} left them. */
-    ShardStore(BucketList buckets, long commandIndex, long logTimeMillis) {
-        this.buckets = buckets;
-        this.gate = buckets.gate;
-        this.keys = buckets.keys;
-        this.captures = buckets.captures;
-        this.migration = buckets.migration;
-        this.stamps = new SlotStamps(buckets.firstSlot(), buckets.lastSlot());
-        this.logTimeMillis = new AtomicLong(logTimeMillis);
-        this.scanner = new KeyScanner(buckets, stamps, this.logTimeMillis);
-        this.expiry = new ExpirySweep(buckets);
-        this.commandIndex = commandIndex;
-    }
-
-    // ---- for the apply thread ----
+    /** Changes the expiry time of an entry, inside a batch. Does nothing if the key does not exist. */
+    void setExpiry(int slot, byte[] key, long expiresAtMillis);
 
     /**
-     * Before each command: lets long reads finish, and frees what nobody reads any more.
+     * Removes an entry, inside a batch.
      *
-     * @param index the index of the log's entry
+     * @return the expiry time of the removed entry (0 if it had none), or {@link #ABSENT}
      */
-    public void beginCommand(long index) {
-        commandIndex = index;
-        stamps.awaitPause();
-        gate.poll();
-        captures.poll();
-        if (!migration.isIdle()) {
-            moveEntries(ENTRIES_PER_COMMAND);
-        }
-    }
-
-    /** Whether a capture is going on. */
-    public boolean isCapturing() {
-        return captures.isCapturing();
-    }
+    long remove(int slot, byte[] key);
 
     /**
-     * Holds the entries as they are now; takes microseconds. One capture at a time.
+     * Removes all keys of a slot that lie in an interval, inside a batch. The keys disappear at once, but the call does
+     * not visit each entry. {@link #maintain} frees their memory later.
+     */
+    void removeRange(int slot, KeyInterval interval);
+
+    /** Removes every entry. Must be called outside a batch. */
+    void clear();
+
+    /** Marks the store as failed after a command was only partly applied. Readers then get an exception. */
+    void fail(Throwable cause);
+
+    // ---- Changes of the slot range. Only the apply thread may call these methods, outside a batch. ----
+
+    /**
+     * Hands the slots from {@code slot} upwards to a new store, without copying their entries. Open snapshots are not
+     * affected. The new store may have a different apply thread.
      *
-     * @param bound the capture fails when it would have to hold more than this of what is changed meanwhile
-     * @throws IllegalStateException if the one before is not closed
+     * @param slot a slot of this store other than its first slot
      */
-    public StoreCapture beginCapture(CaptureBound bound) {
-        captures.finishLast();
-        StoreCapture capture = new StoreCapture(this, bound);
-        buckets.beginCapture(capture);
-        return capture;
-    }
-
-    /** Lets a capture fail that may be going on. */
-    public void endCapture(String why) {
-        captures.fail(why);
-    }
+    ShardStore split(int slot);
 
     /**
-     * Hands the slots from {@code slot} on to a new store, with their entries, in microseconds: whole buckets pass by
-     * reference, and of the one in which {@code slot} lies, if it does not begin with it, both stores get a part (see
-     * {@link DividedBucket}). A capture of this store, and of what passed to it in the midst of others, goes on as if
-     * nothing had happened. A reader of these slots gets a {@link SlotMovedException}, also one that is in the middle.
+     * Hands all slots to a new store whose range extends to {@code newLast}, without copying their entries. This store
+     * must not be used or closed afterwards.
+     */
+    ShardStore widen(int newLast);
+
+    /** Returns an empty store with the same engine and log time as this store. */
+    ShardStore newEmpty(int first, int last);
+
+    /** Returns a loader that builds a store with the same engine from a checkpoint. May be called from any thread. */
+    StoreLoader newLoader(int first, int last);
+
+    // ---- Snapshots. Only the apply thread may call these methods, outside a batch. ----
+
+    /**
+     * Opens a consistent snapshot of all entries, which another thread can read while writes continue.
      *
-     * <p>Between {@link #beginCommand} and the end of that command. The new store may have another apply thread, once
-     * what this one did is visible to it.
+     * @param bound the memory limit for old versions of entries; the snapshot fails if it needs more
+     * @throws IllegalStateException if the previous snapshot is still open
+     */
+    StoreCapture beginCapture(CaptureBound bound);
+
+    /** Returns whether a snapshot is open. */
+    boolean isCapturing();
+
+    /** Makes the open snapshot fail, if there is one. */
+    void endCapture(String why);
+
+    // ---- Reads. Any thread may call these methods. ----
+
+    /**
+     * Runs a read of one slot against the slot's state between two batches. Writes to the slot may have to wait for the
+     * read, so {@code read} must do a bounded amount of work and must not access another slot. Inside a batch, the
+     * apply thread sees its own changes.
+     */
+    <T extends @Nullable Object> T read(int slot, Function<SlotReader, T> read);
+
+    /** Returns the entry of a key, or null if there is none. */
+    default @Nullable StoredValue get(int slot, byte[] key) {
+        return this.<@Nullable StoredValue>read(slot, reader -> reader.get(key));
+    }
+
+    /** Returns an entry's version, expiry time and value length, or null if there is no such key. */
+    default @Nullable EntryInfo describe(int slot, byte[] key) {
+        return this.<@Nullable EntryInfo>read(slot, reader -> reader.describe(key));
+    }
+
+    /**
+     * Returns whether a read of a key can be answered from memory. If not, the read is moved from the event loop to a
+     * thread that may wait for a disk. A store that keeps all entries in memory need not override this method.
+     */
+    default boolean isInMemory(int slot, byte[] key) {
+        return true;
+    }
+
+    /** Returns the log time in milliseconds since 1970. */
+    long logTimeMillis();
+
+    /**
+     * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. The result is beyond
+     * the store's last slot if there is none. Slots are skipped only if the prefix starts with the prefix of a map or
+     * of a kind of system key (see {@link ReservedKeys#groupLength}).
+     */
+    int nextSlot(int slot, byte[] prefix);
+
+    /** Returns up to {@code limit} keys with a prefix from a range of slots, ordered by slot and then by key. */
+    default List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
+        KeyInterval interval = KeyInterval.withPrefix(prefix);
+        List<byte[]> found = new ArrayList<>();
+        int slot = nextSlot(first, prefix);
+        while (slot <= last && found.size() < limit) {
+            found.addAll(read(slot, reader -> reader.keys(interval, false, limit - found.size())));
+            slot = nextSlot(slot + 1, prefix);
+        }
+        checkKept(last);
+        return found;
+    }
+
+    /**
+     * Throws if a slot up to {@code last} has been handed to another store. A thread other than the apply thread must
+     * call this method after it has used {@link #nextSlot} to skip slots.
+     */
+    void checkKept(int last);
+
+    /**
+     * Returns about {@code limit} keys in scan order, which is the order of slots and then of key hashes. Expired keys
+     * and system keys are left out. A page may be short or empty before the end is reached.
      *
-     * @param slot not the first of this store, nor beyond its last
+     * @param fromOrder the first position; see {@link io.elastickv.embedded.internal.command.ScanPosition#order()}
+     * @param endOrder the position at which the scan ends, exclusive
      */
-    public ShardStore split(int slot) {
-        int first = buckets.firstSlot();
-        int last = buckets.lastSlot();
-        if (slot <= first || slot > last) {
-            throw new IllegalArgumentException("cannot split slots " + first + "-" + last + " before slot " + slot);
-        }
-        stamps.moveAway(slot);
-        return new ShardStore(buckets.split(slot, commandIndex), commandIndex, logTimeMillis.get());
-    }
+    ScanResult scan(long fromOrder, long endOrder, int limit);
+
+    /** Returns up to {@code limit} keys that have expired by {@code nowMillis}. Other keys are not visited. */
+    List<byte[]> collectExpired(long nowMillis, int limit);
+
+    // ---- Counters. Any thread may call these methods. ----
+
+    /** Returns the number of entries, including system entries. */
+    long size();
+
+    /** Returns the number of entries in a range of slots, excluding system entries. */
+    long countKeys(int first, int last);
 
     /**
-     * Hands everything to a new store that has room for the slots up to {@code newLast} too; this one is of no use any
-     * more. As {@link #split}, but for the same apply thread.
-     */
-    public ShardStore widen(int newLast) {
-        stamps.moveAway(buckets.firstSlot());
-        return new ShardStore(buckets.widen(newLast), commandIndex, logTimeMillis.get());
-    }
-
-    /** An empty store like this one, with the same time. */
-    public ShardStore newEmpty(int first, int last) {
-        return new ShardStore(buckets.newEmpty(first, last), 0, logTimeMillis.get());
-    }
-
-    /** Whether {@link #findEntriesToMove} has something to do. Any thread. */
-    public boolean hasEntriesToFind() {
-        return migration.hasEntriesToFind();
-    }
-
-    /**
-     * Finds the entries that splits left to be moved, for both stores; none are moved before. Any thread that may take
-     * its time.
-     */
-    public void findEntriesToMove() {
-        migration.findEntries();
-    }
-
-    /**
-     * Goes on with what splits left to be done, of which each command does a piece too. For the apply thread, when it
-     * has nothing better to do.
+     * Returns the number of entries of one map in a range of slots, excluding entries that have expired by
+     * {@code nowMillis}. The result comes from counters. Only expired keys that are not removed yet are visited.
      *
-     * @param entries at most so many are moved, each of which takes a microsecond or two
-     * @return whether there are more to be moved
+     * @param mapPrefix the result of {@link ReservedKeys#mapPrefix}
      */
-    public boolean moveEntries(int entries) {
-        gate.poll();
-        return migration.move(entries, buckets.slots(), stamps);
-    }
-
-    /** An empty store like this one, to be filled from a checkpoint. Any thread. */
-    public StoreLoader newLoader(int first, int last) {
-        return new StoreLoader(buckets.newEmpty(first, last));
-    }
-
-    /** The log's time is now {@code millis}, which is not less than before. */
-    public void advanceTime(long millis) {
-        logTimeMillis.setRelease(millis);
-    }
-
-    /** Before the changes of one command to one slot. Not reentrant. */
-    public void beginWrite(int slot) {
-        stamps.beginWrite(slot);
-    }
-
-    /** After them; readers then see all of them. */
-    public void endWrite(int slot) {
-        stamps.endWrite(slot);
-    }
-
-    /** A command ended in the middle: readers get an exception instead of waiting for its end. */
-    public void fail(Throwable cause) {
-        stamps.fail(cause);
-    }
-
-    /** The entry of a key, for the apply thread. */
-    public @Nullable StoredValue peek(int slot, byte[] key) {
-        BucketHolder holder = buckets.holder(slot);
-        if (holder == null) {
-            return null;
-        }
-        Object found = holder.bucket().find(key);
-        if (found instanceof LargeValue large) {
-            StoredValue value = holder.bucket().load(large);
-            if (value == null) {
-                throw new StorageException("slot " + slot + ": part of a value is missing");
-            }
-            return value;
-        }
-        return (StoredValue) found;
-    }
-
-    /** What is known of the entry of a key, for the apply thread. */
-    public @Nullable EntryInfo peekInfo(int slot, byte[] key) {
-        return buckets.describe(slot, key);
-    }
+    long countMap(byte[] mapPrefix, int first, int last, long nowMillis);
 
     /**
-     * Writes an entry; the arrays pass to the store.
-     *
-     * @param expiresAtMillis 0 for never
-     * @return the expiry time of the entry that was replaced, or {@link #ABSENT}
-     * @throws StorageException if that is impossible: fatal for the replica
+     * Returns the total length of the keys and values in a range of slots. Entries that {@link #removeRange} has
+     * removed are included until {@link #maintain} has freed them.
      */
-    public long put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
-        BucketHolder holder = buckets.holder(slot);
-        if (holder == null) {
-            holder = buckets.make(slot);
-        }
-        holder.beforeChange(key);
-        long old = holder.bucket().put(key, value, version, expiresAtMillis);
-        holder.changed(commandIndex, old == ABSENT ? 1 : 0);
-        if (old == ABSENT) {
-            keys.add(slot, 1);
-            buckets.sorted.changed(slot, key, 1);
-        }
-        if (old > 0 || expiresAtMillis > 0) {
-            holder.replaced(old, expiresAtMillis);
-        }
-        return old;
-    }
+    long dataBytes(int first, int last);
+
+    /** Returns {@link #dataBytes(int, int)} for all slots, in constant time. */
+    long dataBytes();
+
+    /** Returns the approximate memory usage of the ordered indexes in bytes. */
+    long indexBytes();
+
+    /** Returns the off-heap memory that is reserved for entries in bytes. Only part of that memory may be resident. */
+    long offHeapBytes();
+
+    // ---- Upkeep. ----
 
     /**
-     * Changes the expiry time of an entry.
+     * Does a small step of background work, such as freeing removed entries or moving entries to a resized table. The
+     * work never changes the result of a read. May be called from any thread that is allowed to block.
      *
-     * @param expiresAtMillis 0 for never
-     * @return the expiry time it had, or {@link #ABSENT}
+     * @return false if there was nothing to do
      */
-    public long setExpiry(int slot, byte[] key, long expiresAtMillis) {
-        BucketHolder holder = buckets.holder(slot);
-        if (holder == null) {
-            return ABSENT;
-        }
-        holder.beforeChange(key);
-        long old = holder.bucket().setExpiry(key, expiresAtMillis);
-        if (old != ABSENT) {
-            holder.changed(commandIndex, 0);
-            holder.replaced(old, expiresAtMillis);
-        }
-        return old;
-    }
+    boolean maintain();
 
-    /**
-     * Removes an entry.
-     *
-     * @return the expiry time it had, or {@link #ABSENT}
-     */
-    public long remove(int slot, byte[] key) {
-        BucketHolder holder = buckets.holder(slot);
-        if (holder == null) {
-            return ABSENT;
-        }
-        holder.beforeChange(key);
-        long old = holder.bucket().remove(key);
-        if (old != ABSENT) {
-            holder.changed(commandIndex, -1);
-            keys.add(slot, -1);
-            buckets.sorted.changed(slot, key, -1);
-            holder.replaced(old, 0);
-        }
-        return old;
-    }
+    /** Returns whether {@link #maintain} may have work to do. Does not block. May be called from any thread. */
+    boolean needsMaintenance();
 
-    /** Removes every entry; brackets the changes itself. */
-    public void clear() {
-        int first = buckets.firstSlot();
-        int last = buckets.lastSlot();
-        for (int slot = first; slot <= last; slot++) {
-            beginWrite(slot);
-        }
-        buckets.clear();
-        buckets.sorted.moveTo(null, first, last);
-        for (int slot = first; slot <= last; slot++) {
-            keys.clear(slot);
-            endWrite(slot);
-        }
-        keys.clearAll();
-    }
+    /** Looks for memory that deleted entries have left unused, and schedules its release for {@link #maintain}. */
+    void compact();
 
-    /** Frees everything. No command may be applied any more; readers still inside get five seconds. Idempotent. */
+    /** Frees all entries. No command may be applied afterwards. Idempotent. */
     @Override
-    public void close() {
-        buckets.close();
-        buckets.sorted.moveTo(null, buckets.firstSlot(), buckets.lastSlot());
-    }
-
-    // ---- for any thread ----
-
-    /** The log's time in milliseconds since 1970. */
-    public long logTimeMillis() {
-        return logTimeMillis.getAcquire();
-    }
-
-    /**
-     * The entry of a key.
-     *
-     * @throws StorageException if the store is closed or the replica has failed
-     */
-    public Timed<StoredValue> get(int slot, byte[] key) {
-        int token = gate.enter();
-        try {
-            for (int attempt = 0; attempt < TORN_ATTEMPTS; attempt++) {
-                FoundEntry found = stamps.read(slot, () -> find(slot, key));
-                if (!found.isLarge()) {
-                    return new Timed<>((StoredValue) found.entry(), found.logTimeMillis());
-                }
-                StoredValue value = found.load();
-                if (value != null) {
-                    return new Timed<>(value, found.logTimeMillis());
-                }
-            }
-            return stamps.readPaused(slot, () -> {
-                long time = logTimeMillis();
-                return new Timed<StoredValue>(buckets.findWhole(slot, key), time);
-            });
-        } finally {
-            gate.exit(token);
-        }
-    }
-
-    /**
-     * The entries of several keys of one slot, at one point in time.
-     *
-     * @param maxBytes how many bytes the values may have together
-     * @return in the order asked, null where there is none; nothing at all if they have more
-     * @throws StorageException if the store is closed or the replica has failed
-     */
-    public @Nullable TimedValues getAll(int slot, List<byte[]> keysOfOneSlot, long maxBytes) {
-        int token = gate.enter();
-        try {
-            return stamps.read(slot, () -> {
-                long time = logTimeMillis();
-                List<@Nullable StoredValue> values = new ArrayList<>(keysOfOneSlot.size());
-                long bytes = 0;
-                for (byte[] key : keysOfOneSlot) {
-                    StoredValue value = buckets.findWhole(slot, key);
-                    bytes += value == null ? 0 : value.value().length;
-                    if (bytes > maxBytes) {
-                        return null;
-                    }
-                    values.add(value);
-                }
-                return new TimedValues(values, time);
-            });
-        } finally {
-            gate.exit(token);
-        }
-    }
-
-    /**
-     * What is known of the entry of a key.
-     *
-     * @throws StorageException if the store is closed or the replica has failed
-     */
-    public Timed<EntryInfo> describe(int slot, byte[] key) {
-        int token = gate.enter();
-        try {
-            return stamps.read(slot, () -> {
-                long time = logTimeMillis();
-                return new Timed<>(peekInfo(slot, key), time);
-            });
-        } finally {
-            gate.exit(token);
-        }
-    }
-
-    /** How many entries there are. */
-    public long size() {
-        return keys.all();
-    }
-
-    /** How many entries a slot has. */
-    public int sizeOfSlot(int slot) {
-        return stamps.read(slot, () -> keys.get(slot));
-    }
-
-    /**
-     * How many entries the slots from {@code first} to {@code last} have: each at some point in time during the call.
-     *
-     * @throws SlotMovedException if some went to another store meanwhile
-     */
-    public long sizeOfSlots(int first, int last) {
-        long sum = 0;
-        for (int slot = first; slot <= last; slot++) {
-            sum += keys.getAcquire(slot);
-        }
-        checkKept(last); // some may have been counted as gone
-        return sum;
-    }
-
-    /**
-     * The keys of maps and the system's. Another thread than the one that applies calls {@link #checkKept} after
-     * reading it.
-     */
-    public KeyIndex index() {
-        return buckets.sorted;
-    }
-
-    /** Throws if the slots up to {@code last} have gone to another store, or this one is closed. */
-    public void checkKept(int last) {
-        gate.exit(gate.enter());
-        if (last >= stamps.movedFrom()) {
-            throw new SlotMovedException(last);
-        }
-    }
-
-    /**
-     * Up to {@code limit} keys of one slot that are not expired, at one point in time. Passes over the slot's bucket.
-     */
-    public List<byte[]> keysOfSlot(int slot, int limit) {
-        return scanner.keysOfSlot(slot, limit);
-    }
-
-    /** Some key that is not expired; null if there is none. Passes over at least one bucket. */
-    public byte @Nullable [] randomKey(long seed) {
-        return scanner.randomKey(seed);
-    }
-
-    /**
-     * Keys in scan order from {@code fromOrder} on, up to {@code endOrder}: about {@code limit}, none of them expired.
-     *
-     * @param fromOrder see {@link io.elastickv.embedded.internal.command.ScanPosition#order()}
-     * @param endOrder excluded
-     * @param scanId tells which snapshots may be used again; 0 for none
-     */
-    public ScanResult scan(long fromOrder, long endOrder, int scanId, int limit) {
-        return scanner.scan(fromOrder, endOrder, scanId, limit, false);
-    }
-
-    /** As {@link #scan}, with system keys and expired ones. */
-    public ScanResult scanAll(long fromOrder, long endOrder, int scanId, int limit) {
-        return scanner.scan(fromOrder, endOrder, scanId, limit, true);
-    }
-
-    /**
-     * Up to {@code limit} keys that are expired at {@code nowMillis}, for a proposal to delete them. Costs nothing for
-     * buckets without such keys, a pass for the others. Returns nothing while another thread is at it.
-     */
-    public List<byte[]> collectExpired(long nowMillis, int limit) {
-        return expiry.collect(nowMillis, limit);
-    }
-
-    /** Returns the approximate total length of all keys and values in bytes. */
-    public long dataBytes() {
-        return buckets.dataBytes();
-    }
-
-    /** Returns the approximate heap usage of the {@linkplain #index() key index} in bytes. */
-    public long indexBytes() {
-        return buckets.sorted.heapBytes();
-    }
-
-    /** Memory reserved outside the heap in bytes; what is resident may be less. */
-    public long offHeapBytes() {
-        int token = gate.enter();
-        try {
-            return buckets.offHeapBytes();
-        } finally {
-            gate.exit(token);
-        }
-    }
-
-    /** Where readers enter and exit. */
-    ReaderGate readers() {
-        return gate;
-    }
-
-    /** For a reader inside {@link #readers}. */
-    FoundEntry find(int slot, byte[] key) {
-        long time = logTimeMillis();
-        BucketHolder holder = buckets.holder(slot);
-        if (holder == null) {
-            return new FoundEntry(null, null, time);
-        }
-        Bucket bucket = holder.bucket();
-        return new FoundEntry(bucket, bucket.find(key), time);
-    }
+    void close();
 }

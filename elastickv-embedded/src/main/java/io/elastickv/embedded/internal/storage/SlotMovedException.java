@@ -2,12 +2,13 @@ package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 
-/** A slot went to another store while it was read: the reader must look again at who owns it. */
+/** Thrown if a slot was handed to another store during a read. The reader must look up the slot's owner again. */
 public final class SlotMovedException extends StorageException {
 
     private static final long serialVersionUID = 1L;
 
-    SlotMovedException(int slot) {
+    /** Creates an exception for the given slot. */
+    public SlotMovedException(int slot) {
         super("slot " + slot + " has moved to another shard");
     }
 }

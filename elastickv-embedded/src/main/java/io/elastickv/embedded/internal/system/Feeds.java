@@ -182,6 +182,11 @@ public final class Feeds {
         limits.removeMerged();
     }
 
+    /** Returns whether the shard has no watch registration. */
+    boolean isEmpty() {
+        return feeds.isEmpty();
+    }
+
     /** Notes a change of the present command, if its key is watched. */
     public void changed(int slot, KeyChange.Kind kind, byte[] key, byte[] value) {
         if (feeds.isEmpty() || ReservedKeys.isSystem(key)) {

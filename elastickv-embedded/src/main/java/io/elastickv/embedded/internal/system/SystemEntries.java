@@ -45,7 +45,7 @@ public final class SystemEntries {
 
     /** Whether or not it has expired; null if there is none. */
     <T> @Nullable T find(byte[] key, Function<ByteReader, T> fields) {
-        StoredValue entry = store.peek(KeySlot.of(key), key);
+        StoredValue entry = store.get(KeySlot.of(key), key);
         return entry == null ? null : decode(entry.value(), fields);
     }
 
@@ -76,10 +76,6 @@ public final class SystemEntries {
         store.endWrite(slot);
     }
 
-    public int count() {
-        return store.index().systemKeys(firstSlot, lastSlot);
-    }
-
     /** In the order of their slots. */
     List<byte[]> keys(byte... kinds) {
         List<byte[]> keys = new ArrayList<>();
@@ -92,7 +88,7 @@ public final class SystemEntries {
     List<byte[]> keysFrom(int slot, byte kind) {
         return slot > lastSlot
                 ? List.of()
-                : store.index().keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE);
+                : store.keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE);
     }
 
     /** Removes the callers' entries. There is neither an intent nor history then. */
@@ -104,7 +100,7 @@ public final class SystemEntries {
                         ReservedKeys.COMMIT,
                         ReservedKeys.ABORT)
                 .stream()
-                .map(key -> new MergeChunk.Entry(key, Objects.requireNonNull(store.peek(KeySlot.of(key), key))))
+                .map(key -> new MergeChunk.Entry(key, Objects.requireNonNull(store.get(KeySlot.of(key), key))))
                 .toList();
         store.clear();
         kept.forEach(entry -> write(entry.key(), entry.value()));

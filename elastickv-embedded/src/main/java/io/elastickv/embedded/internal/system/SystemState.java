@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.List;
@@ -38,12 +39,19 @@ public final class SystemState {
         this.leases = new Leases(entries, intents, waiters);
     }
 
-    /** As {@link ShardStore#put}. */
+    /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
-        if (hadExpired(store.put(slot, key, value, version, expiresAtMillis))) {
+        // Only a watch needs to know about the old entry, so an unwatched write does not read it.
+        if (!feeds.isEmpty() && store.read(slot, reader -> hasExpired(reader, key))) {
             feeds.changed(slot, KeyChange.Kind.EXPIRE, key, NO_VALUE);
         }
+        store.put(slot, key, value, version, expiresAtMillis);
         feeds.changed(slot, KeyChange.Kind.PUT, key, value);
+    }
+
+    private boolean hasExpired(SlotReader slot, byte[] key) {
+        EntryInfo entry = slot.mayHaveExpired(entries.now()) ? slot.describe(key) : null;
+        return entry != null && hadExpired(entry.expiresAtMillis());
     }
 
     /** As {@link ShardStore#remove}. */
@@ -68,7 +76,7 @@ public final class SystemState {
     }
 
     private Command.Step withKnownExpiry(int slot, Command.Put put) {
-        EntryInfo present = put.expiry() instanceof ExpiryChange.Keep ? store.peekInfo(slot, put.key()) : null;
+        EntryInfo present = put.expiry() instanceof ExpiryChange.Keep ? store.describe(slot, put.key()) : null;
         return present == null || present.expiresAtMillis() <= entries.now()
                 ? put
                 : new Command.Put(

@@ -34,9 +34,9 @@ import io.elastickv.embedded.internal.node.replica.ShardFactory;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.node.replica.ShardRecovery;
-import io.elastickv.embedded.internal.node.replica.SplitCleanup;
 import io.elastickv.embedded.internal.node.replica.SplitListener;
 import io.elastickv.embedded.internal.node.replica.SplitOffs;
+import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
@@ -203,7 +203,7 @@ public final class NodeStack {
     };
     private final ClusterVersion version = new ClusterVersion();
     private final ShardMembers members = new ShardMembers();
-    private final SplitCleanup splitCleanup;
+    private final StorageUpkeep storageUpkeep;
     private final SplitOffs splitOffs = new SplitOffs();
     private final Peers peers;
     private final Identities identities;
@@ -283,8 +283,8 @@ public final class NodeStack {
                 splitOffs,
                 new LocalReplicas.Workers(host::later, host::later, host::control),
                 host::nanos);
-        this.splitCleanup = new SplitCleanup(
-                self, () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), host::later, host::nanos);
+        this.storageUpkeep = new StorageUpkeep(
+                () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), host::later, host::nanos);
         checkpointer.excludeWhile(group -> {
             ShardHost replica = hosts.get(group);
             return replica != null && !replica.stateMachine().unsafeChildren().isEmpty();
@@ -366,7 +366,7 @@ public final class NodeStack {
     /** Performs the work that is due every 100 ms. */
     public void poll() {
         replicas.checkChildren();
-        splitCleanup.poll();
+        storageUpkeep.poll();
     }
 
     /** Performs the repairs that are due a few times per second. This method blocks. */

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ChunkReaderTest {
 
     private final ShardStore store =
-            new ShardStore(StorageEngine.HEAP, StorageOptions.DEFAULTS, 0, KeySlot.COUNT - 1, KeySlot::of);
+            new MemoryStore(StorageEngine.HEAP, StorageOptions.DEFAULTS, 0, KeySlot.COUNT - 1, KeySlot::of);
 
     @AfterEach
     void close() {
@@ -29,7 +30,7 @@ class ChunkReaderTest {
         store.beginCommand(1);
         IntStream.range(0, tags).forEach(tag -> {
             byte[] key = ("{" + tag + "}").getBytes(US_ASCII);
-            store.put(KeySlot.of(key), key, new byte[bytes], 1, 0);
+            put(KeySlot.of(key), key, new byte[bytes], 1, 0);
         });
         return IntStream.range(0, tags)
                 .map(tag -> KeySlot.of(("{" + tag + "}").getBytes(US_ASCII)))
@@ -37,6 +38,12 @@ class ChunkReaderTest {
                 .sorted()
                 .boxed()
                 .toList();
+    }
+
+    private void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        store.beginWrite(slot);
+        store.put(slot, key, value, version, expiresAtMillis);
+        store.endWrite(slot);
     }
 
     private int measure(int first, long bytes, long most) {
@@ -68,17 +75,17 @@ class ChunkReaderTest {
         int slot = KeySlot.of("{x}".getBytes(US_ASCII));
         store.beginCommand(1);
         for (int i = 0; i < 150_000; i++) {
-            store.put(slot, ("{x}" + i).getBytes(US_ASCII), new byte[0], 1, 0);
+            put(slot, ("{x}" + i).getBytes(US_ASCII), new byte[0], 1, 0);
         }
         assertThat(measure(slot, 1, Long.MAX_VALUE)).isEqualTo(KeySlot.COUNT - 1);
-        store.put(slot, "{x}one more".getBytes(US_ASCII), new byte[0], 1, 0);
+        put(slot, "{x}one more".getBytes(US_ASCII), new byte[0], 1, 0);
         assertThat(measure(slot, 1, Long.MAX_VALUE)).isEqualTo(slot - 1);
     }
 
     @Test
     void whatIsExpiredMovesAlongSoThatWatchesHearOfIt() {
         fill(2, 10);
-        store.put(KeySlot.of("x".getBytes(US_ASCII)), "x".getBytes(US_ASCII), new byte[1], 1, 5);
+        put(KeySlot.of("x".getBytes(US_ASCII)), "x".getBytes(US_ASCII), new byte[1], 1, 5);
         store.advanceTime(5);
         List<MergeChunk.Entry> read = ChunkReader.read(store, 0, KeySlot.COUNT - 1);
         assertThat(read).hasSize(3);

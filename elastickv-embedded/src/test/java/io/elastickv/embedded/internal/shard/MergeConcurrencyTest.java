@@ -90,7 +90,7 @@ class MergeConcurrencyTest {
         private final Random random = new Random(7);
         private final StorageEngine engine;
         private Future<?> writing = threads.submit(() -> {});
-        private final List<Future<?>> finding = new ArrayList<>();
+        private final List<Future<?>> upkeep = new ArrayList<>();
         private int number;
 
         Writer(StorageEngine engine) {
@@ -137,7 +137,7 @@ class MergeConcurrencyTest {
                         ? owned.last()
                         : owned.first() + random.nextInt(owned.last() - owned.first() + 1);
                 apply(right, new OwnershipCommand.GiveSlots(next - 1, next, owned.first(), last, 0));
-                finding.add(threads.submit((random.nextBoolean() ? left : right)::findEntriesToMove));
+                upkeep.add(threads.submit((random.nextBoolean() ? left : right)::compact));
                 var piece = right.readGiven(next, right.sessions().get());
                 assertThat(apply(left, new OwnershipCommand.AbsorbSlots(child, next, owned.first(), last, piece)))
                         .isEqualTo(new CommandResult.Done());
@@ -145,7 +145,7 @@ class MergeConcurrencyTest {
                 write(left, right, 50);
                 apply(right, new OwnershipCommand.DropSlots(next));
                 write(left, right, 50);
-                left.moveSplitEntries(random.nextInt(50));
+                upkeep.add(threads.submit(left::maintain));
             }
         }
     }
@@ -233,8 +233,8 @@ class MergeConcurrencyTest {
             reader.get(20, TimeUnit.SECONDS);
         }
         writer.writing.get(20, TimeUnit.SECONDS);
-        for (Future<?> finding : writer.finding) {
-            finding.get(20, TimeUnit.SECONDS);
+        for (Future<?> upkeep : writer.upkeep) {
+            upkeep.get(20, TimeUnit.SECONDS);
         }
         assertThat(failure.get()).isNull();
         for (int tag = 0; tag < TAGS; tag++) {

@@ -161,7 +161,7 @@ final class RandomLog {
     Picture picture(ShardStateMachine of) {
         Map<String, String> found = new TreeMap<>();
         for (byte[] key : allKeys()) {
-            StoredValue value = of.store().peek(KeySlot.of(key), key);
+            StoredValue value = of.store().get(KeySlot.of(key), key);
             if (value != null) {
                 found.put(
                         ShardModel.s(key),
@@ -170,7 +170,7 @@ final class RandomLog {
         }
         List<Integer> slotSizes = new ArrayList<>();
         for (int slot = 0; slot < KeySlot.COUNT; slot++) {
-            slotSizes.add(of.store().sizeOfSlot(slot));
+            slotSizes.add((int) of.store().countKeys(slot, slot));
         }
         List<String> expiring = new ArrayList<>();
         of.collectExpired(Long.MAX_VALUE, Integer.MAX_VALUE).forEach(key -> expiring.add(ShardModel.s(key)));

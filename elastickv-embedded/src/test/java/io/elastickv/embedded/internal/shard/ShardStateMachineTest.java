@@ -153,7 +153,7 @@ class ShardStateMachineTest {
             for (int i = 0; i < 200; i++) {
                 shard.machine.collectExpired(2_000, 1).forEach(key -> seen.add(Bytes.copyOf(key)));
             }
-            assertThat(seen).as("one of each bucket").hasSize(8);
+            assertThat(seen).as("the keys of all slots").hasSize(100);
         }
     }
 

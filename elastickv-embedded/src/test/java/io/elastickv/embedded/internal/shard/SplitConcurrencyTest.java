@@ -97,7 +97,7 @@ class SplitConcurrencyTest {
             splits.incrementAndGet();
             machines.put(split.firstSlot(), child);
             start(() -> own(child, split.newShard(), split.newEpoch(), split.firstSlot(), engine));
-            start(parent::findEntriesToMove);
+            start(() -> maintain(parent));
         });
         long index = 0;
         for (int tag = 0; tag < TAGS; tag++) {
@@ -128,11 +128,7 @@ class SplitConcurrencyTest {
         assertThat(failure.get()).isNull();
         assertThat(splits.get()).isGreaterThanOrEqualTo(SPLITS);
         assertThat(checkpoints.get()).isGreaterThan(3);
-        for (ShardStateMachine machine : machines.values()) {
-            while (machine.moveSplitEntries(1_000)) {
-                // Continues until no entry is in a bucket that two shards share.
-            }
-        }
+        machines.values().forEach(SplitConcurrencyTest::maintain);
         for (int tag = 0; tag < TAGS; tag++) {
             ShardStateMachine owner =
                     machines.floorEntry(KeySlot.of(key(tag, 0))).getValue();
@@ -289,6 +285,13 @@ class SplitConcurrencyTest {
             if (cursor == 0) {
                 assertThat(found).hasSize(2 * TAGS);
             }
+        }
+    }
+
+    private static void maintain(ShardStateMachine machine) {
+        machine.compact();
+        while (machine.maintain()) {
+            Thread.onSpinWait();
         }
     }
 }

@@ -65,9 +65,9 @@ class SplitModelTest {
             } else if (what < 10) {
                 ShardStateMachine machine = world.first.of(world.anyShard());
                 if (world.random.nextBoolean()) {
-                    machine.findEntriesToMove();
+                    machine.compact();
                 }
-                machine.moveSplitEntries(50);
+                machine.maintain();
             } else if (what < 45) {
                 compared += step(world, writing, engine);
             }

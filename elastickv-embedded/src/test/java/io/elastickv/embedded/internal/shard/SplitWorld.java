@@ -534,7 +534,7 @@ final class SplitWorld implements AutoCloseable {
             int slot = KeySlot.of(key);
             if (of.query(new Query.SlotSize(slot), 0) instanceof QueryResult.Count count) {
                 slotSizes.add((int) count.count());
-                StoredValue value = of.store().peek(slot, key);
+                StoredValue value = of.store().get(slot, key);
                 if (value != null) {
                     found.put(
                             ShardModel.s(key),

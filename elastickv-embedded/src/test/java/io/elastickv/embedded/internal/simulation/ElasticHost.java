@@ -30,6 +30,7 @@ import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -203,7 +204,7 @@ final class ElasticHost implements NodeStack.Host {
     @Override
     public ShardStateMachine machine(int shard, long epoch, SlotRanges owned) {
         ShardStore store =
-                new ShardStore(StorageEngine.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
+                new MemoryStore(StorageEngine.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
         return new ShardStateMachine(shard, epoch, owned, store, simulation.scenario.sessionLimits);
     }
 

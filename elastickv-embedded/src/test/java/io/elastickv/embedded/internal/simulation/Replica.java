@@ -30,6 +30,7 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +68,7 @@ final class Replica implements StateMachine, GroupListener {
         SlotRanges owned = mutation.checksSlots()
                 ? SlotRanges.of(Keys.firstSlot(groupId), Keys.lastSlot(groupId))
                 : SlotRanges.of(0, Keys.lastSlot(Keys.MAX_GROUPS - 1));
-        store = new ShardStore(StorageEngine.HEAP, STORAGE, owned.first(), owned.last(), KeySlot::of);
+        store = new MemoryStore(StorageEngine.HEAP, STORAGE, owned.first(), owned.last(), KeySlot::of);
         machine = new ShardStateMachine(groupId, 1, owned, store, scenario.sessionLimits);
         ShardRecovery.Recovered recovered =
                 ShardRecovery.recover(groupId, member, initial, process.log, directory, machine, false);
@@ -153,7 +154,7 @@ final class Replica implements StateMachine, GroupListener {
 
     /** Returns a new state machine that has applied no entries. */
     ShardStateMachine emptyMachine() {
-        ShardStore empty = new ShardStore(
+        ShardStore empty = new MemoryStore(
                 StorageEngine.HEAP, STORAGE, Keys.firstSlot(groupId), Keys.lastSlot(groupId), KeySlot::of);
         SlotRanges owned = SlotRanges.of(Keys.firstSlot(groupId), Keys.lastSlot(groupId));
         return new ShardStateMachine(groupId, 1, owned, empty, simulation.scenario.sessionLimits);

@@ -31,6 +31,7 @@ public final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService placement;
     private final ExecutorService driverRequests;
     private final ExecutorService splits;
+    private final ExecutorService upkeep;
     private final PeriodicTasks periodic;
     private final EssentialTasks essential = new EssentialTasks();
 
@@ -51,6 +52,7 @@ public final class NodeThreads implements AutoCloseable {
         this.placement = driving;
         this.driverRequests = pool(node, "driver", 8);
         this.splits = pool(node, "split", 1);
+        this.upkeep = pool(node, "upkeep", 1);
         // Each task of this executor runs a batch of the application's callbacks. A callback may block for a long time,
         // so each task gets its own thread. Normally one or two threads are in use. Even a task that is submitted after
         // shutdown gets a thread, because a caller may be waiting for its result.
@@ -99,6 +101,11 @@ public final class NodeThreads implements AutoCloseable {
     /** Returns the executor that creates the child replicas after splits, one at a time. */
     public Executor splits() {
         return task -> splits.execute(guarded(task));
+    }
+
+    /** Returns the executor that frees deleted entries and resizes hash tables. */
+    public Executor upkeep() {
+        return upkeep;
     }
 
     /** Returns the executor that runs the placement driver while this node leads the catalog. */
@@ -217,6 +224,7 @@ public final class NodeThreads implements AutoCloseable {
         placement.shutdownNow();
         driverRequests.shutdownNow();
         splits.shutdown();
+        upkeep.shutdownNow();
         readers.shutdown();
         callbacks.shutdown();
         try {
@@ -225,6 +233,7 @@ public final class NodeThreads implements AutoCloseable {
             control.awaitTermination(1, TimeUnit.SECONDS);
             serving.awaitTermination(1, TimeUnit.SECONDS);
             splits.awaitTermination(5, TimeUnit.SECONDS);
+            upkeep.awaitTermination(1, TimeUnit.SECONDS);
             if (!background.awaitTermination(10, TimeUnit.SECONDS)) {
                 LOG.warn("a checkpoint is still being written or read after 10 s; the node closes anyway");
             }

@@ -42,10 +42,7 @@ public final class SplitWarmUp {
     private static final int WRITES = 200;
     private static final int NEAR_SLOTS = 100;
 
-    /**
-     * The slots at which to split. Each lies inside a bucket (a range of slots that are stored together), so that the
-     * code that divides a bucket is warmed up too.
-     */
+    /** The slots at which to split. */
     private static final int[] CUTS = {10_923, 7_282, 4_855};
 
     /**
@@ -101,10 +98,6 @@ public final class SplitWarmUp {
             for (ShardStateMachine machine : machines) {
                 for (byte[] write : WRITTEN) {
                     machine.apply(machine.appliedIndex() + 1, write); // Writes to other shards' slots are rejected.
-                }
-                machine.findEntriesToMove();
-                while (machine.moveSplitEntries(WRITES)) {
-                    // Repeat until no entries are left to move.
                 }
                 try (StateCapture checkpoint = machine.beginCapture()) {
                     // A real child shard is checkpointed immediately while writes continue, so warm up the code that

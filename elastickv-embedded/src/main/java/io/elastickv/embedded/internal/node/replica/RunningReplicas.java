@@ -133,7 +133,6 @@ public final class RunningReplicas {
         }
         host.loop().execute(() -> {
             host.group().start();
-            host.startCleanup();
             first.accept(host.group());
             reachable.get().forEach(node -> host.group().peerReachable(node, true));
         });
@@ -197,7 +196,6 @@ public final class RunningReplicas {
         int shard = host.group().groupId();
         serving.remove(shard);
         router.localGone(shard);
-        host.stopCleanup();
         host.group().close();
     }
 

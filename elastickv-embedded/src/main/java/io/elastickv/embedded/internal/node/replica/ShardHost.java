@@ -29,17 +29,6 @@ public final class ShardHost {
     /** A replica counts as caught up if at most this many committed entries are not applied yet. */
     private static final long CAUGHT_UP_ENTRIES = 1_000;
 
-    /**
-     * The number of key-value entries that one step of the cleanup after a split moves. A step takes less than a
-     * millisecond.
-     */
-    private static final int TIDY_ENTRIES = 100;
-
-    private static final long TIDY_PAUSE_NANOS = 20_000_000L;
-
-    /** The interval between checks for cleanup work while there is none. */
-    private static final long TIDY_LOOK_NANOS = 1_000_000_000L;
-
     private final SplitOrigin origin;
     private final String member;
     private final GroupFrames frames;
@@ -47,10 +36,6 @@ public final class ShardHost {
     private final ShardStateMachine stateMachine;
     private final ShardCheckpoints checkpoints;
     private final ShardEndpoint endpoint;
-
-    // Accessed only on the event loop.
-    private long appliedAtLastTick;
-    private boolean tidying;
 
     private volatile @Nullable String preferredLeader;
     private long followedRevision;
@@ -174,39 +159,6 @@ public final class ShardHost {
     boolean canBeServedBy(Collection<String> nodes) {
         List<String> members = members();
         return 2 * members.stream().filter(nodes::contains).count() > members.size();
-    }
-
-    /**
-     * Starts the background cleanup after a split. A split leaves some storage shared by the two resulting shards, and
-     * the cleanup moves the key-value entries out of that storage. The background cleanup runs whenever the replica has
-     * no log entries to apply. This method must be called on the event loop.
-     */
-    void startCleanup() {
-        tidying = true;
-        loop().tickAt(this::tidyUp, loop().nowNanos() + TIDY_PAUSE_NANOS);
-    }
-
-    /** Stops the cleanup. Must be called on the event loop before the replica is closed. */
-    void stopCleanup() {
-        tidying = false;
-    }
-
-    /**
-     * Does one step of the cleanup after a split if the replica is idle. On a busy replica, applying commands does the
-     * cleanup.
-     */
-    private void tidyUp(long nowNanos) {
-        if (!tidying || group.status().failed()) {
-            return;
-        }
-        long applied = stateMachine.appliedIndex();
-        boolean idle = applied == appliedAtLastTick;
-        appliedAtLastTick = applied;
-        // If this call throws, no further cleanup step is scheduled. The error is not lost: applying a command also
-        // moves entries, so the next command hits the same error, which marks the replica as failed.
-        boolean more = stateMachine.moveSplitEntries(idle ? TIDY_ENTRIES : 0);
-        long pause = more ? TIDY_PAUSE_NANOS : TIDY_LOOK_NANOS - Math.floorMod(nowNanos, TIDY_LOOK_NANOS);
-        loop().tickAt(this::tidyUp, nowNanos + pause);
     }
 
     /** Frees the replica's memory. Must be called after its group is closed. */

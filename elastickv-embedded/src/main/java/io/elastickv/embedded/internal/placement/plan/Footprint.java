@@ -6,7 +6,7 @@ package io.elastickv.embedded.internal.placement.plan;
  *
  * @param entries the number of entries
  * @param dataBytes the total length of the keys and values
- * @param indexBytes the size of the key index, which both engines keep on the heap
+ * @param indexBytes the size of the ordered indexes, which are in the same kind of memory as the values
  */
 public record Footprint(long entries, long dataBytes, long indexBytes) {
 

@@ -2,7 +2,8 @@ package io.elastickv.embedded.internal.placement.plan;
 
 /**
  * The memory that a node can still fill before it refuses writes. A node with the heap engine is limited by its heap. A
- * node with the off-heap engine is limited by the size of its process, and by its heap for the key index.
+ * node with the off-heap engine is limited by the size of its process, and by its heap for the upper levels of its
+ * indexes.
  *
  * @param offHeap whether the node keeps its values off the heap
  * @param heap the part of the heap that is set aside for data
@@ -15,6 +16,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
 
     /** The heap engine's overhead per entry, for the Java objects that hold the entry. */
     private static final long HEAP_ENTRY_BYTES = 136;
+
+    /** The off-heap engine's heap usage for the upper levels of its indexes, rounded up to a whole byte per key. */
+    private static final long HEAP_BYTES_PER_INDEXED_KEY = 1;
 
     // The following constants estimate the overhead of an off-heap map. The map has a hash table, rounds each entry up
     // to whole allocation units, and touches some memory pages even when it is nearly empty.
@@ -124,7 +128,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     private long heapBytes(Footprint replica) {
-        return replica.indexBytes() + (offHeap ? 0 : replica.dataBytes() + HEAP_ENTRY_BYTES * replica.entries());
+        return offHeap
+                ? HEAP_BYTES_PER_INDEXED_KEY * replica.entries()
+                : replica.indexBytes() + replica.dataBytes() + HEAP_ENTRY_BYTES * replica.entries();
     }
 
     private long processBytes(Footprint replica) {

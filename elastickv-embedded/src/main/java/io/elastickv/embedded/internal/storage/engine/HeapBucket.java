@@ -1,115 +1,87 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.command.StoredValue;
-import java.util.Iterator;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket on the heap, for JVMs without the flags that the other needs. */
+/** A bucket on the heap, for JVMs that were started without the flags that Chronicle Map needs. */
 final class HeapBucket implements Bucket {
 
-    private static final int KEYS_PER_STEP = 256;
-
-    /** The map's node and its place in the table, the two wrappers, and the headers of the two arrays. */
+    /** The size of the hash map's node and table cell, the two wrapper objects, and the two array headers. */
     private static final int ENTRY_OVERHEAD_BYTES = 136;
 
-    private final ConcurrentHashMap<ByteKey, StoredValue> entries;
+    /** Writers wait while the entries are copied to a smaller table, so a table with more entries is not shrunk. */
+    private static final int MAX_COPIED_ENTRIES = 4096;
+
+    /** A table is shrunk if it once held this many times its current number of entries. */
+    private static final int SHRINK_FACTOR = 8;
+
     private final StoredBytes.Account account = StoredBytes.HEAP.open();
 
-    HeapBucket() {
-        this(16);
-    }
-
-    private HeapBucket(int expectedEntries) {
-        entries = new ConcurrentHashMap<>(expectedEntries);
-    }
+    // Writers synchronize on this bucket. Readers do not lock.
+    private volatile Map<ByteKey, StoredValue> entries = new ConcurrentHashMap<>();
+    private int peakEntries;
 
     @Override
-    public @Nullable Object find(byte[] key) {
+    public @Nullable StoredValue get(byte[] key) {
         return entries.get(new ByteKey(key));
     }
 
     @Override
-    public @Nullable StoredValue load(LargeValue large) {
-        throw new IllegalStateException("a heap bucket does not store values in chunks");
-    }
-
-    @Override
     public @Nullable EntryInfo describe(byte[] key) {
-        StoredValue entry = entries.get(new ByteKey(key));
-        return entry == null ? null : new EntryInfo(entry.version(), entry.expiresAtMillis(), entry.value().length);
+        return infoOf(get(key));
     }
 
     @Override
-    public long put(byte[] key, byte[] value, long version, long expiresAtMillis) {
-        account.add(bytesOf(key, value));
-        return forget(key, entries.put(new ByteKey(key), new StoredValue(value, version, expiresAtMillis)));
-    }
-
-    @Override
-    public long setExpiry(byte[] key, long expiresAtMillis) {
-        ByteKey wrapped = new ByteKey(key);
-        StoredValue old = entries.get(wrapped);
-        if (old != null) {
-            entries.put(wrapped, new StoredValue(old.value(), old.version(), expiresAtMillis));
+    public synchronized @Nullable EntryInfo put(byte[] key, byte[] value, long version, long expiresAtMillis) {
+        StoredValue old = entries.put(new ByteKey(key), new StoredValue(value, version, expiresAtMillis));
+        if (old == null) {
+            account.add(bytesOf(key, value));
+            peakEntries = Math.max(peakEntries, entries.size());
+        } else {
+            account.add((long) value.length - old.value().length);
         }
-        return expiryOf(old);
+        return infoOf(old);
     }
 
     @Override
-    public long remove(byte[] key) {
-        return forget(key, entries.remove(new ByteKey(key)));
+    public synchronized @Nullable EntryInfo setExpiry(byte[] key, long expiresAtMillis) {
+        StoredValue old = get(key);
+        return old == null ? null : put(key, old.value(), old.version(), expiresAtMillis);
     }
 
     @Override
-    public void forEach(EntryVisitor visitor) {
-        entries.forEach((key, entry) -> visitor.visit(key.bytes, entry.expiresAtMillis()));
+    public synchronized @Nullable EntryInfo remove(byte[] key) {
+        StoredValue old = entries.remove(new ByteKey(key));
+        if (old != null) {
+            account.add(-bytesOf(key, old.value()));
+        }
+        return infoOf(old);
     }
 
     @Override
-    public BucketPass newPass(PassBuffer buffer, GateRef gate) {
-        return new HeapPass(entries.entrySet().iterator());
+    public Page newPage() {
+        return new HeapPage(account);
     }
 
     @Override
-    public KeyCursor newKeyCursor() {
-        Iterator<ByteKey> keys = entries.keySet().iterator();
-        return into -> {
-            for (int i = 0; i < KEYS_PER_STEP && keys.hasNext(); i++) {
-                into.accept(keys.next().bytes);
-            }
-            return keys.hasNext();
-        };
+    public synchronized void compact() {
+        int size = entries.size();
+        if (size <= MAX_COPIED_ENTRIES && size < peakEntries / SHRINK_FACTOR) {
+            entries = new ConcurrentHashMap<>(entries);
+            peakEntries = size;
+        }
     }
 
     @Override
-    public Bucket newEmpty(GateRef gate, long expectedEntries) {
-        return new HeapBucket((int) Math.min(expectedEntries, 1 << 28));
+    public boolean isResizing() {
+        return false;
     }
 
     @Override
-    public long lastLargeId() {
-        return 0;
-    }
-
-    @Override
-    public StoredValue loadPinned(LargeValue large) {
-        throw new IllegalStateException("a heap bucket does not store values in chunks");
-    }
-
-    @Override
-    public void pin(LargeValue large) {
-        throw new IllegalStateException("a heap bucket does not store values in chunks");
-    }
-
-    @Override
-    public void unpin(LargeValue large) {
-        throw new IllegalStateException("a heap bucket does not store values in chunks");
-    }
-
-    @Override
-    public long dataBytes() {
-        return Math.max(0, account.bytes() - (long) ENTRY_OVERHEAD_BYTES * entries.size());
+    public void moveEntries() {
+        // A ConcurrentHashMap moves its entries itself.
     }
 
     @Override
@@ -118,20 +90,13 @@ final class HeapBucket implements Bucket {
     }
 
     @Override
-    public void close() {
-        entries.clear();
+    public synchronized void close() {
+        entries = new ConcurrentHashMap<>();
         account.clear();
     }
 
-    private static long expiryOf(@Nullable StoredValue entry) {
-        return entry == null ? ABSENT : entry.expiresAtMillis();
-    }
-
-    private long forget(byte[] key, @Nullable StoredValue old) {
-        if (old != null) {
-            account.add(-bytesOf(key, old.value()));
-        }
-        return expiryOf(old);
+    private static @Nullable EntryInfo infoOf(@Nullable StoredValue entry) {
+        return entry == null ? null : new EntryInfo(entry.version(), entry.expiresAtMillis(), entry.value().length);
     }
 
     private static long bytesOf(byte[] key, byte[] value) {

@@ -3,15 +3,12 @@ package io.elastickv.embedded.internal.storage.engine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import org.jspecify.annotations.Nullable;
 
-/** What keeps the entries. */
+/** The kind of memory in which a replica stores its entries. */
 public enum StorageEngine {
-    /** Chronicle Map: outside the heap, so the garbage collector never sees the entries. Needs flags of the JVM. */
+    /** Stores entries in Chronicle Map, where the garbage collector does not see them. Needs JVM flags. */
     OFF_HEAP,
-    /** Plain Java objects: no flags, more memory per entry, and the garbage collector's time. */
+    /** Stores entries as Java objects. Needs no JVM flags, but uses more memory and garbage collection time. */
     HEAP;
-
-    /** A bucket that was loaded will grow. */
-    private static final double LOAD_RESERVE = 1.25;
 
     private static final String FLAGS =
             "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED" + " --add-opens=java.base/java.lang=ALL-UNNAMED";
@@ -19,7 +16,7 @@ public enum StorageEngine {
     private static final String NEWER_FLAGS =
             " --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED";
 
-    /** The flags that {@link #OFF_HEAP} needs in a JVM of this feature version, or profits from. */
+    /** Returns the JVM flags for {@link #OFF_HEAP} in the given Java version, including flags that silence warnings. */
     public static String requiredFlags(int featureVersion) {
         return featureVersion >= 23
                 ? FLAGS + NEWER_FLAGS
@@ -27,15 +24,15 @@ public enum StorageEngine {
     }
 
     /**
-     * Checks that the engine works in this JVM, and warms it up: takes a second at the first time.
+     * Checks that the engine works in this JVM, and warms the engine up. The first call takes about a second.
      *
-     * @throws StorageException if not; the message has the flags to add and names the alternative
+     * @throws StorageException if the engine does not work; the message lists the missing flags
      */
     public void checkStart() {
         if (this == HEAP) {
             return;
         }
-        checkModule("java.compiler"); // only for its interfaces: nothing is compiled
+        checkModule("java.compiler"); // Chronicle needs this module's interfaces, but compiles nothing.
         checkModule("jdk.unsupported");
         checkOpen("java.lang.reflect", "java.lang");
         try {
@@ -46,30 +43,20 @@ public enum StorageEngine {
     }
 
     private void useBucket() {
-        Bucket bucket = newBucket(new GateRef(new ReaderGate()), StorageOptions.DEFAULTS);
+        Bucket bucket = newBucket(StorageOptions.DEFAULTS, null);
         byte[] probe = {1};
         bucket.put(probe, probe, 1, 0);
-        bucket.find(probe);
-        bucket.forEach((key, expiresAtMillis) -> {});
+        bucket.get(probe);
         bucket.close();
     }
 
-    public Bucket newBucket(GateRef gate, StorageOptions options) {
-        return this == HEAP ? new HeapBucket() : new ChronicleBucket(gate, options);
-    }
-
-    /** A bucket for what a file has; null for what is not known. */
-    public Bucket newBucket(GateRef gate, StorageOptions options, @Nullable CheckpointFile expected) {
-        if (this == HEAP || expected == null || expected.keys() == 0) {
-            return newBucket(gate, options);
-        }
-        double keys = expected.keys();
-        return new ChronicleBucket(
-                gate,
-                options,
-                Math.max(options.initialEntries(), (long) (keys * LOAD_RESERVE)),
-                Math.max(1, expected.keyBytes() / keys),
-                Math.min(options.maxInlineValueBytes(), Math.max(1, expected.valueBytes() / keys)));
+    /**
+     * Creates an empty bucket.
+     *
+     * @param expected the checkpoint file that will be loaded into the bucket, or null if the contents are unknown
+     */
+    public Bucket newBucket(StorageOptions options, @Nullable CheckpointFile expected) {
+        return this == HEAP ? new HeapBucket() : new ChronicleBucket(options, expected);
     }
 
     private static void checkModule(String name) {

@@ -1,6 +1,7 @@
 /**
- * The maps that keep a bucket's entries, off heap or on it, and what lets readers use them beside the writer. Only the
- * classes named Chronicle know the library of that name.
+ * The two in-memory storage engines: Chronicle Map outside the heap, and a hash map on the heap. An engine provides
+ * hash tables for entries and pages for the ordered indexes. Only classes whose names start with "Chronicle" use the
+ * Chronicle libraries.
  */
 @NullMarked
 package io.elastickv.embedded.internal.storage.engine;

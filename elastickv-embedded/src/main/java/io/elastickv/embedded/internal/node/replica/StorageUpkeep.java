@@ -1,0 +1,107 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.engine.NativeHeap;
+import java.util.Collection;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the background work of a node's stores outside the event loops. The work frees the memory of deleted entries and
+ * resizes hash tables. It never changes the result of a read, so each replica does the work at its own pace.
+ */
+public final class StorageUpkeep {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StorageUpkeep.class);
+
+    /** Shrinking a table copies its entries, so a table that is being emptied is shrunk at most this often. */
+    private static final long COMPACT_EVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A shard gets this many steps of about 0.2 ms before the next shard, or another task, gets its turn. */
+    private static final int STEPS_PER_TURN = 100;
+
+    private final Supplier<Collection<ShardStateMachine>> shards;
+    private final Executor executor;
+    private final LongSupplier nanos;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private long compactedNanos;
+
+    /**
+     * Creates an instance.
+     *
+     * @param shards returns the state machines of the node's current replicas; called on the polling thread
+     * @param executor runs tasks that may take some milliseconds
+     * @param nanos a monotonic clock
+     */
+    public StorageUpkeep(Supplier<Collection<ShardStateMachine>> shards, Executor executor, LongSupplier nanos) {
+        this.shards = shards;
+        this.executor = executor;
+        this.nanos = nanos;
+        this.compactedNanos = nanos.getAsLong();
+    }
+
+    /** Starts the work that is due. One thread must call this method a few times a second. */
+    public void poll() {
+        if (running.get()) {
+            return;
+        }
+        Collection<ShardStateMachine> current = shards.get();
+        boolean compact = nanos.getAsLong() - compactedNanos >= COMPACT_EVERY_NANOS;
+        if (compact) {
+            compactedNanos = nanos.getAsLong();
+        }
+        if (compact || current.stream().anyMatch(ShardStateMachine::needsMaintenance)) {
+            running.set(true);
+            submit(current, compact);
+        }
+    }
+
+    private void submit(Collection<ShardStateMachine> current, boolean compact) {
+        try {
+            executor.execute(() -> work(current, compact));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("storage upkeep ends because the node is closing", e);
+            running.set(false);
+        }
+    }
+
+    private void work(Collection<ShardStateMachine> current, boolean compact) {
+        boolean more = false;
+        try {
+            more = takeTurns(current, compact);
+            if (compact || !more) {
+                NativeHeap.trimIfWorthwhile();
+            }
+        } finally {
+            if (more) {
+                submit(current, false);
+            } else {
+                running.set(false);
+            }
+        }
+    }
+
+    /** Gives each shard one turn, and returns whether any shard had work. */
+    private static boolean takeTurns(Collection<ShardStateMachine> current, boolean compact) {
+        boolean more = false;
+        for (ShardStateMachine shard : current) {
+            try {
+                if (compact) {
+                    shard.compact();
+                }
+                for (int step = 0; step < STEPS_PER_TURN && shard.maintain(); step++) {
+                    more = true;
+                }
+            } catch (RuntimeException | OutOfMemoryError e) {
+                LOG.warn("shard {}: could not free or resize storage; the node will try again", shard.shardId(), e);
+            }
+        }
+        return more;
+    }
+}

@@ -1,0 +1,235 @@
+package io.elastickv.embedded.internal.storage.engine;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import net.openhft.chronicle.bytes.RandomDataInput;
+import net.openhft.chronicle.core.OS;
+import net.openhft.chronicle.hash.Data;
+import net.openhft.chronicle.map.ChronicleMap;
+import net.openhft.chronicle.map.ChronicleMapBuilder;
+import net.openhft.chronicle.map.ExternalMapQueryContext;
+import net.openhft.chronicle.map.MapAbsentEntry;
+import net.openhft.chronicle.map.MapEntry;
+import net.openhft.chronicle.map.MapSegmentContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Chronicle Map of fixed capacity, with counters of its contents. A {@link ChronicleTable} replaces the map with a
+ * new generation when the map is too small or too large. Reads may run concurrently with each other, but not with a
+ * write.
+ *
+ * <p>A Chronicle Map that has used up all its extra tiers (overflow areas) loses an entry when an overwrite needs more
+ * room, because the map frees the old entry before it fails to store the new one. Callers must therefore check
+ * {@link #isFull} before each write.
+ */
+final class ChronicleGeneration {
+
+    /** Reads a value in place. */
+    @FunctionalInterface
+    interface Reader<R> {
+        /** Reads {@code size} bytes at {@code offset}. Must not keep a reference to {@code in}. */
+        R read(RandomDataInput in, long offset, int size);
+    }
+
+    /** The map may grow to this multiple of its capacity. This is a safety reserve; see {@link #isFull}. */
+    private static final double MAX_BLOAT_FACTOR = 10;
+
+    /** Lookups become slower when the map exceeds its capacity, so the map counts as full at this multiple. */
+    private static final double FULL_FACTOR = 1.5;
+
+    // Writers wait while the keys of one segment are listed, which takes about 0.5 ms for a segment of this size.
+    private static final int ENTRIES_PER_SEGMENT = 4096;
+    private static final double BYTES_PER_SEGMENT = 2 << 20;
+
+    private static final int MIN_SEGMENTS = 4;
+
+    /** An entry must fit into one tier of a segment. A tier of this size holds the largest entry several times. */
+    private static final long MIN_TIER_BYTES = 512 * 1024;
+
+    /**
+     * The map allocates memory in chunks, and rounds each entry up to whole chunks. Chronicle's default chunk size
+     * wastes up to a quarter of each entry, so an average entry is divided into at least this many chunks instead.
+     */
+    private static final int CHUNKS_PER_ENTRY = 16;
+
+    private static final int MIN_CHUNK_BYTES = 16;
+
+    static {
+        ChronicleStart.start();
+    }
+
+    /** The number of hash bits that all keys of this map have in common; see {@link ChronicleTable}. */
+    final int depth;
+
+    private final ChronicleMap<byte[], byte[]> map;
+    private final long maxEntries;
+    private final long maxBytes;
+    private final int minExtraTiers;
+
+    private long entries;
+    private long keyBytes;
+    private long valueBytes;
+    private long peakBytes;
+
+    // The position of nextKey().
+    private int nextSegment;
+    private final Queue<byte[]> listedKeys = new ArrayDeque<>(0);
+
+    ChronicleGeneration(TableSize size, int maxEntryBytes, int depth) {
+        this.depth = depth;
+        this.map = create(size, maxEntryBytes);
+        this.maxEntries = (long) (FULL_FACTOR * size.entries());
+        this.maxBytes = (long) (FULL_FACTOR * size.bytes());
+        this.minExtraTiers = Math.max(2, map.remainingAutoResizes() / 2);
+    }
+
+    private static ChronicleMap<byte[], byte[]> create(TableSize size, int maxEntryBytes) {
+        double wantedSegments =
+                Math.max((double) size.entries() / ENTRIES_PER_SEGMENT, size.bytes() / BYTES_PER_SEGMENT);
+        int segments = MIN_SEGMENTS;
+        while (segments < wantedSegments) {
+            segments *= 2;
+        }
+        long minBytes = segments * Math.max(MIN_TIER_BYTES, 4L * maxEntryBytes);
+        return ChronicleMapBuilder.of(byte[].class, byte[].class)
+                .name("elastickv")
+                .entries(Math.max(size.entries(), size.entriesIn(minBytes) + 1))
+                .averageKeySize(size.keyBytes())
+                .averageValueSize(size.valueBytes())
+                .actualChunkSize(
+                        Math.max(MIN_CHUNK_BYTES, Integer.highestOneBit((int) size.entryBytes()) / CHUNKS_PER_ENTRY))
+                .actualSegments(segments)
+                .maxBloatFactor(MAX_BLOAT_FACTOR)
+                .putReturnsNull(true)
+                .removeReturnsNull(true)
+                .skipCloseOnExitHook(true)
+                .create();
+    }
+
+    /** Returns the result of {@code reader} for the key's value, or null if there is no such key. */
+    <R> @Nullable R read(byte[] key, Reader<R> reader) {
+        try (ExternalMapQueryContext<byte[], byte[], ?> context = map.queryContext(key)) {
+            MapEntry<byte[], byte[]> entry = context.entry();
+            return entry == null ? null : read(entry.value(), reader);
+        }
+    }
+
+    /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */
+    <R> @Nullable R write(byte[] key, byte[] value, Reader<R> reader) {
+        R old = null;
+        try (ExternalMapQueryContext<byte[], byte[], ?> context = map.queryContext(key)) {
+            context.writeLock().lock();
+            MapEntry<byte[], byte[]> entry = context.entry();
+            if (entry != null) {
+                old = read(entry.value(), reader);
+                valueBytes -= entry.value().size();
+                entry.doReplaceValue(context.wrapValueAsData(value));
+            } else {
+                MapAbsentEntry<byte[], byte[]> absent = context.absentEntry();
+                if (absent == null) {
+                    throw new StorageException("Chronicle Map reports a key as neither present nor absent");
+                }
+                absent.doInsert(context.wrapValueAsData(value));
+                entries++;
+                keyBytes += key.length;
+            }
+        } catch (IllegalStateException | IllegalArgumentException e) {
+            throw new StorageException(
+                    "an off-heap map of " + entries + " entries could not store a value of " + value.length
+                            + " bytes; the replica must be rebuilt",
+                    e);
+        }
+        valueBytes += value.length;
+        peakBytes = Math.max(peakBytes, bytes());
+        return old;
+    }
+
+    /** Removes an entry. Returns the result of {@code reader} for the removed value, or null if there was none. */
+    <R> @Nullable R remove(byte[] key, Reader<R> reader) {
+        try (ExternalMapQueryContext<byte[], byte[], ?> context = map.queryContext(key)) {
+            context.writeLock().lock();
+            MapEntry<byte[], byte[]> entry = context.entry();
+            if (entry == null) {
+                return null;
+            }
+            R old = read(entry.value(), reader);
+            entries--;
+            keyBytes -= key.length;
+            valueBytes -= entry.value().size();
+            entry.doRemove();
+            return old;
+        }
+    }
+
+    private static <R> R read(Data<byte[]> data, Reader<R> reader) {
+        return reader.read(data.bytes(), data.offset(), (int) data.size());
+    }
+
+    /**
+     * Returns the next key of a single pass over the map, or null after the last key. No key may be inserted after the
+     * first call. The returned key may have been removed in the meantime.
+     */
+    byte @Nullable [] nextKey() {
+        while (listedKeys.isEmpty() && nextSegment < map.segments()) {
+            try (MapSegmentContext<byte[], byte[], ?> context = map.segmentContext(nextSegment++)) {
+                context.forEachSegmentEntry(entry -> listedKeys.add(read(entry.key(), ChronicleGeneration::copyOf)));
+            }
+        }
+        return listedKeys.poll();
+    }
+
+    /** Makes {@link #nextKey} return a key again. */
+    void repeatKey(byte[] key) {
+        listedKeys.add(key);
+    }
+
+    /** Returns whether the map must not receive further writes. */
+    boolean isFull() {
+        return entries > maxEntries || bytes() > maxBytes || map.remainingAutoResizes() < minExtraTiers;
+    }
+
+    long entries() {
+        return entries;
+    }
+
+    long keyBytes() {
+        return keyBytes;
+    }
+
+    long valueBytes() {
+        return valueBytes;
+    }
+
+    /** Returns the approximate memory that the current entries use. */
+    long bytes() {
+        return keyBytes + valueBytes + TableSize.ENTRY_OVERHEAD_BYTES * entries;
+    }
+
+    /** Returns the largest value that {@link #bytes} has had. That much memory stays resident until the map closes. */
+    long peakBytes() {
+        return peakBytes;
+    }
+
+    long offHeapBytes() {
+        return map.offHeapMemoryUsed();
+    }
+
+    void close() {
+        map.close();
+        NativeHeap.freed(peakBytes);
+    }
+
+    /** A {@link Reader} that returns a copy of the bytes. */
+    static byte[] copyOf(RandomDataInput in, long offset, int size) {
+        byte[] bytes = new byte[size];
+        copy(in, offset, bytes, 0, size);
+        return bytes;
+    }
+
+    /** Copies {@code length} bytes from a map to an array. */
+    static void copy(RandomDataInput in, long from, byte[] to, int at, int length) {
+        if (length > 0) {
+            OS.memory().readBytes(in.addressForRead(from), to, at, length);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.command.ScanPosition;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.ScanResult;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads one page for {@link ShardStore#scan}. */
+final class KeyScan {
+
+    /** A page of long keys ends early, so that it fits into a response. */
+    private static final long MAX_PAGE_BYTES = 8 << 20;
+
+    /** A page ends early after it has skipped this many expired, dead or system keys. */
+    private static final int MAX_SKIPPED_KEYS = 10_000;
+
+    private final ShardStore store;
+    private final int limit;
+    private final List<byte[]> found = new ArrayList<>();
+    private long bytes;
+    private int skipped;
+
+    KeyScan(ShardStore store, int limit) {
+        this.store = store;
+        this.limit = limit;
+    }
+
+    ScanResult read(long fromOrder, long endOrder) {
+        long position = fromOrder;
+        while (position < endOrder) {
+            long from = position;
+            position = store.read(
+                    (int) (from >>> Integer.SIZE),
+                    reader -> reader instanceof Slot slot && slot.size() > 0
+                            ? readSlice(slot, from, endOrder)
+                            : startOfNextSlot(from));
+            if (position == from) {
+                return new ScanResult(found, position);
+            }
+        }
+        return new ScanResult(found, endOrder);
+    }
+
+    /** Adds some keys of a slot to the page, and returns the next position. Does not advance if the page is full. */
+    private long readSlice(Slot slot, long from, long endOrder) {
+        if (found.size() >= limit || bytes >= MAX_PAGE_BYTES || skipped >= MAX_SKIPPED_KEYS) {
+            return from;
+        }
+        int endHash = (int) Math.min(ScanIndex.END, endOrder - ScanPosition.order(slot.number, 0));
+        // Reading more keys at once avoids sorting a small slot again for each skipped key.
+        int wanted = limit - found.size();
+        ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
+        long nowMillis = slot.logTimeMillis();
+        boolean checkEntries = slot.hasDeadEntries() || slot.mayHaveExpired(nowMillis);
+        byte[] previous = null;
+        for (byte[] key : slice.keys()) {
+            if (previous != null && found.size() >= limit && ScanPosition.hash(key) != ScanPosition.hash(previous)) {
+                return ScanPosition.order(slot.number, ScanPosition.hash(key));
+            }
+            if (ReservedKeys.isSystem(key) || (checkEntries && !isLive(slot.describe(key), nowMillis))) {
+                skipped++;
+            } else {
+                found.add(key);
+                bytes += key.length;
+            }
+            previous = key;
+        }
+        return slice.nextHash() == ScanIndex.END
+                ? startOfNextSlot(from)
+                : ScanPosition.order(slot.number, slice.nextHash());
+    }
+
+    private static boolean isLive(@Nullable EntryInfo entry, long nowMillis) {
+        return entry != null && !Timed.isExpired(entry.expiresAtMillis(), nowMillis);
+    }
+
+    private static long startOfNextSlot(long position) {
+        return ScanPosition.order((int) (position >>> Integer.SIZE) + 1, 0);
+    }
+}

@@ -1,0 +1,480 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.CaptureBound;
+import io.elastickv.embedded.internal.storage.ScanResult;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotMovedException;
+import io.elastickv.embedded.internal.storage.SlotReader;
+import io.elastickv.embedded.internal.storage.StoreCapture;
+import io.elastickv.embedded.internal.storage.StoreLoader;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** A store that keeps all entries in memory, either in Chronicle Map or on the heap. */
+public final class MemoryStore implements ShardStore {
+
+    /** A range of up to this many keys is removed key by key, which leaves no work for the background. */
+    private static final int SMALL_RANGE_KEYS = 32;
+
+    private final StoreLayout layout;
+    private final ToIntFunction<byte[]> slotOf;
+    private final int firstSlot;
+    private final AtomicLong logTimeMillis = new AtomicLong();
+    private final OpenCaptures captures = new OpenCaptures();
+    private final StoreUpkeep upkeep = new StoreUpkeep(captures::needs);
+
+    /** For each bucket, the index of the last command that changed it. A checkpoint reuses unchanged buckets' files. */
+    private final AtomicLongArray lastChanges;
+
+    private volatile SlotTable table;
+
+    /** The last slot that this store still has. Less than {@link #firstSlot} if all slots have been handed over. */
+    private volatile int lastSlot;
+
+    private volatile @Nullable Throwable failure;
+    private volatile boolean closed;
+
+    /** The slot at which the next search for expired keys starts, so that every slot gets its turn. */
+    private volatile int nextExpirySlot;
+
+    // Used by the apply thread only.
+    private long commandIndex;
+    private @Nullable Slot batchSlot;
+
+    /**
+     * Creates an empty store for the slots from {@code firstSlot} to {@code lastSlot}, both inclusive.
+     *
+     * @param slotOf returns the slot of a key
+     */
+    public MemoryStore(
+            StorageEngine engine, StorageOptions options, int firstSlot, int lastSlot, ToIntFunction<byte[]> slotOf) {
+        if (firstSlot < 0 || firstSlot > lastSlot) {
+            throw new IllegalArgumentException("invalid slot range " + firstSlot + "-" + lastSlot);
+        }
+        this.layout = new StoreLayout(engine, options);
+        this.slotOf = slotOf;
+        this.firstSlot = firstSlot;
+        this.lastSlot = lastSlot;
+        this.nextExpirySlot = firstSlot;
+        this.lastChanges = new AtomicLongArray(layout.bucketOf(lastSlot) - layout.bucketOf(firstSlot) + 1);
+        this.table = new SlotTable(firstSlot, lastSlot, logTimeMillis);
+    }
+
+    // ---- Writes ----
+
+    @Override
+    public void beginCommand(long index) {
+        commandIndex = index;
+        captures.forgetFinished();
+    }
+
+    @Override
+    public void advanceTime(long millis) {
+        logTimeMillis.setRelease(millis);
+    }
+
+    @Override
+    public void beginWrite(int slot) {
+        if (batchSlot != null) {
+            throw new IllegalStateException(
+                    "cannot write slot " + slot + " inside a batch of slot " + batchSlot.number);
+        }
+        Slot target = slotForWriting(slot, null);
+        target.lock.writeLock().lock();
+        batchSlot = target;
+    }
+
+    @Override
+    public void endWrite(int slot) {
+        Slot target = batch(slot);
+        batchSlot = null;
+        target.lock.writeLock().unlock();
+    }
+
+    private Slot batch(int slot) {
+        if (batchSlot == null || batchSlot.number != slot) {
+            throw new IllegalStateException("no batch of slot " + slot + " is open");
+        }
+        return batchSlot;
+    }
+
+    @Override
+    public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        Slot target = batch(slot);
+        captures.beforeChange(target, key);
+        target.put(key, value, version, expiresAtMillis);
+        setLastChange(slot, commandIndex);
+    }
+
+    @Override
+    public void setExpiry(int slot, byte[] key, long expiresAtMillis) {
+        Slot target = batch(slot);
+        captures.beforeChange(target, key);
+        if (target.setExpiry(key, expiresAtMillis)) {
+            setLastChange(slot, commandIndex);
+        }
+    }
+
+    @Override
+    public long remove(int slot, byte[] key) {
+        Slot target = batch(slot);
+        captures.beforeChange(target, key);
+        EntryInfo old = target.remove(key);
+        if (old == null) {
+            return ABSENT;
+        }
+        setLastChange(slot, commandIndex);
+        return old.expiresAtMillis();
+    }
+
+    @Override
+    public void removeRange(int slot, KeyInterval interval) {
+        Slot target = batch(slot);
+        if (target.count(interval) <= SMALL_RANGE_KEYS) {
+            target.keys(interval, false, SMALL_RANGE_KEYS).forEach(key -> remove(slot, key));
+            return;
+        }
+        if (!target.hasDeadEntries()) {
+            upkeep.sweepLater(target);
+        }
+        captures.rangeDeleted(target, target.cut(interval));
+        setLastChange(slot, commandIndex);
+    }
+
+    @Override
+    public void clear() {
+        SlotTable old = table;
+        table = new SlotTable(firstSlot, lastSlot, logTimeMillis);
+        old.forEach(firstSlot, lastSlot, upkeep::discard);
+        old.groups.release();
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+        failure = cause;
+        if (batchSlot != null) {
+            endWrite(batchSlot.number);
+        }
+    }
+
+    /**
+     * Returns a slot, and creates it if necessary.
+     *
+     * @param expected the checkpoint file that is being loaded into the slot's bucket, or null
+     */
+    Slot slotForWriting(int number, @Nullable CheckpointFile expected) {
+        Slot slot = table.get(number);
+        return slot != null ? slot : createSlot(number, expected);
+    }
+
+    /** Synchronized because several threads create slots while a checkpoint is loading. */
+    private synchronized Slot createSlot(int number, @Nullable CheckpointFile expected) {
+        checkKept(number);
+        Slot slot = table.get(number);
+        if (slot == null) {
+            SharedBucket bucket = upkeep.joinBucket(layout.bucketStart(number), number);
+            if (bucket == null) {
+                bucket = new SharedBucket(layout.newBucket(expected), layout.bucketStart(number), number);
+                upkeep.add(bucket);
+            }
+            slot = new Slot(number, bucket, table);
+            table.set(number, slot);
+        }
+        return slot;
+    }
+
+    void setLastChange(int slot, long index) {
+        lastChanges.setRelease(layout.bucketOf(slot) - layout.bucketOf(firstSlot), index);
+    }
+
+    private long lastChange(int slot) {
+        return lastChanges.get(layout.bucketOf(slot) - layout.bucketOf(firstSlot));
+    }
+
+    // ---- Changes of the slot range ----
+
+    @Override
+    public ShardStore split(int slot) {
+        if (slot <= firstSlot || slot > lastSlot) {
+            throw new IllegalArgumentException(
+                    "cannot split slots " + firstSlot + "-" + lastSlot + " before slot " + slot);
+        }
+        MemoryStore right = handOver(slot, lastSlot);
+        captures.shareWith(right.captures);
+        if (layout.bucketStart(slot) != slot) {
+            setLastChange(slot, commandIndex);
+            right.setLastChange(slot, commandIndex);
+        }
+        return right;
+    }
+
+    @Override
+    public ShardStore widen(int newLast) {
+        MemoryStore wider = handOver(firstSlot, newLast);
+        captures.moveTo(wider.captures);
+        upkeep.moveDiscardedTo(wider.upkeep);
+        return wider;
+    }
+
+    /** Moves the slots from {@code first} upwards to a new store whose range ends at {@code newLast}. */
+    private MemoryStore handOver(int first, int newLast) {
+        int last = lastSlot;
+        lastSlot = first - 1;
+        MemoryStore target = newEmpty(first, newLast);
+        target.commandIndex = commandIndex;
+        SlotTable moved = target.table;
+        table.forEach(first, last, slot -> target.adopt(slot, lastChange(slot.number)));
+        table.groups.moveTo(moved.groups, first, (prefix, slot) -> target.countPrefix(slot, prefix));
+        upkeep.forgetBucketsAfter(lastSlot);
+        return target;
+    }
+
+    private void adopt(Slot slot, long lastChange) {
+        slot.lock.writeLock().lock();
+        try {
+            slot.moveTo(table);
+            if (slot.hasDeadEntries()) {
+                upkeep.sweepLater(slot);
+            }
+        } finally {
+            slot.lock.writeLock().unlock();
+        }
+        Slot previous = slot.number == firstSlot ? null : table.get(slot.number - 1);
+        if (previous == null || previous.shared != slot.shared) {
+            upkeep.add(slot.shared);
+            setLastChange(slot.number, lastChange);
+        }
+    }
+
+    private long countPrefix(int slot, byte[] prefix) {
+        return read(slot, reader -> reader.count(KeyInterval.withPrefix(prefix)));
+    }
+
+    @Override
+    public MemoryStore newEmpty(int first, int last) {
+        MemoryStore empty = new MemoryStore(layout.engine(), layout.options(), first, last, slotOf);
+        empty.advanceTime(logTimeMillis());
+        return empty;
+    }
+
+    @Override
+    public StoreLoader newLoader(int first, int last) {
+        return new MemoryLoader(newEmpty(first, last), layout, new SlotSpan(first, last), slotOf);
+    }
+
+    // ---- Snapshots ----
+
+    @Override
+    public StoreCapture beginCapture(CaptureBound bound) {
+        if (isCapturing()) {
+            throw new IllegalStateException("another capture is still in progress");
+        }
+        MemoryCapture capture =
+                new MemoryCapture(layout, table, new SlotSpan(firstSlot, lastSlot), this::lastChange, bound);
+        captures.begin(capture);
+        return capture;
+    }
+
+    @Override
+    public boolean isCapturing() {
+        return captures.hasOwn();
+    }
+
+    @Override
+    public void endCapture(String why) {
+        captures.failOwn(why);
+    }
+
+    // ---- Reads ----
+
+    @Override
+    public <T extends @Nullable Object> T read(int slot, Function<SlotReader, T> read) {
+        while (true) {
+            checkKept(slot);
+            long time = logTimeMillis();
+            Slot source = table.get(slot);
+            if (source == null) {
+                checkKept(slot);
+                return read.apply(new EmptySlot(time));
+            }
+            source.lock.readLock().lock();
+            try {
+                checkKept(slot);
+                // If the store was cleared in the meantime, the next attempt finds the new slot.
+                if (!source.isDiscarded()) {
+                    return read.apply(source);
+                }
+            } finally {
+                source.lock.readLock().unlock();
+            }
+        }
+    }
+
+    @Override
+    public long logTimeMillis() {
+        return logTimeMillis.getAcquire();
+    }
+
+    @Override
+    public int nextSlot(int slot, byte[] prefix) {
+        byte[] group = GroupCounts.prefixOf(prefix);
+        return group == null ? slot : table.groups.nextSlot(group, slot);
+    }
+
+    @Override
+    public void checkKept(int last) {
+        if (failure != null) {
+            throw new StorageException("the replica failed while applying a command", failure);
+        }
+        if (closed) {
+            throw new StorageException("the replica's storage is closed");
+        }
+        if (last > lastSlot) {
+            throw new SlotMovedException(last);
+        }
+    }
+
+    @Override
+    public ScanResult scan(long fromOrder, long endOrder, int limit) {
+        return new KeyScan(this, limit).read(fromOrder, endOrder);
+    }
+
+    @Override
+    public List<byte[]> collectExpired(long nowMillis, int limit) {
+        List<byte[]> expired = new ArrayList<>();
+        int last = lastSlot;
+        int start = Math.min(nextExpirySlot, last + 1);
+        collectExpired(start, last, nowMillis, limit, expired);
+        collectExpired(firstSlot, start - 1, nowMillis, limit, expired);
+        return expired;
+    }
+
+    private void collectExpired(int first, int last, long nowMillis, int limit, List<byte[]> into) {
+        SlotTable slots = table;
+        int number = slots.nextWithExpired(first, last, nowMillis);
+        while (number <= last && into.size() < limit) {
+            read(number, reader -> {
+                if (reader instanceof Slot slot) {
+                    slot.collectExpired(nowMillis, limit - into.size(), into);
+                }
+                return into;
+            });
+            nextExpirySlot = number + 1;
+            number = slots.nextWithExpired(number + 1, last, nowMillis);
+        }
+    }
+
+    // ---- Counters ----
+
+    @Override
+    public long size() {
+        return table.keys.get();
+    }
+
+    @Override
+    public long countKeys(int first, int last) {
+        return sum(first, last, all -> all.keys.get() - all.systemKeys.get(), slot -> slot.size() - slot.systemKeys());
+    }
+
+    @Override
+    public long dataBytes(int first, int last) {
+        return sum(first, last, all -> all.dataBytes.get(), Slot::dataBytes);
+    }
+
+    /** Adds up a counter over a range of slots, or reads the store's total if the range covers the whole store. */
+    private long sum(int first, int last, ToLongFunction<SlotTable> total, ToLongFunction<Slot> counter) {
+        long sum = 0;
+        if (first == firstSlot && last == lastSlot && first < last) {
+            sum = total.applyAsLong(table);
+        } else {
+            for (int number = first; number <= last; number++) {
+                sum += read(number, reader -> reader instanceof Slot slot ? counter.applyAsLong(slot) : 0L);
+            }
+        }
+        checkKept(last);
+        return sum;
+    }
+
+    @Override
+    public long countMap(byte[] mapPrefix, int first, int last, long nowMillis) {
+        checkKept(last);
+        SlotTable slots = table;
+        KeyInterval keys = KeyInterval.withPrefix(mapPrefix);
+        long count = 0;
+        int slot = slots.groups.nextSlot(mapPrefix, first);
+        while (slot <= last) {
+            int block = slot / GroupCounts.BLOCK_SLOTS;
+            int blockFirst = Math.max(firstSlot, block * GroupCounts.BLOCK_SLOTS);
+            int blockLast = Math.min(lastSlot, (block + 1) * GroupCounts.BLOCK_SLOTS - 1);
+            boolean wholeBlock = first <= blockFirst && slot <= blockLast && blockLast <= last;
+            if (wholeBlock && slots.nextWithExpired(slot, blockLast, nowMillis) > blockLast) {
+                count += slots.groups.count(mapPrefix, block);
+                slot = slots.groups.nextSlot(mapPrefix, blockLast + 1);
+                continue;
+            }
+            while (slot <= last && slot / GroupCounts.BLOCK_SLOTS == block) {
+                count += read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+                slot = slots.groups.nextSlot(mapPrefix, slot + 1);
+            }
+        }
+        checkKept(last);
+        return count;
+    }
+
+    @Override
+    public long dataBytes() {
+        return table.dataBytes.get();
+    }
+
+    @Override
+    public long indexBytes() {
+        return table.indexBytes.get();
+    }
+
+    @Override
+    public long offHeapBytes() {
+        return upkeep.offHeapBytes();
+    }
+
+    // ---- Upkeep ----
+
+    @Override
+    public boolean maintain() {
+        return failure == null && !closed && upkeep.step(table);
+    }
+
+    @Override
+    public boolean needsMaintenance() {
+        return upkeep.hasWork();
+    }
+
+    @Override
+    public void compact() {
+        upkeep.compact();
+    }
+
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        captures.failOwn("the replica was closed");
+        table.forEach(firstSlot, lastSlot, upkeep::discard);
+        table.groups.release();
+        upkeep.freeDiscarded();
+    }
+}

@@ -1,0 +1,129 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.command.ScanPosition;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Lists the keys of one slot in the order of their {@linkplain ScanPosition#hash hashes}. Scans use this order because
+ * a Redis cursor is a number, which has room for a hash but not for a key.
+ *
+ * <p>Most slots are small, and sorting their keys for each page is cheaper than maintaining a second tree. Only a large
+ * slot gets a tree in hash order. Reads may run concurrently with each other, but not with a write.
+ */
+final class ScanIndex {
+
+    /** One more than the largest hash. */
+    static final int END = 1 << 24;
+
+    // A slot gets a tree once it has more keys than MAX_SORTED_KEYS, or a key longer than MAX_SORTED_KEY_BYTES.
+    private static final int MAX_SORTED_KEYS = 512;
+    private static final int MAX_SORTED_KEY_BYTES = 1024;
+
+    /** Bounds the memory for one slice of the tree if the keys are very long. */
+    private static final int MAX_SLICE_KEYS = 128;
+
+    private static final int HASH_BYTES = 3;
+
+    /**
+     * Consecutive keys in hash order. Keys with equal hashes are never divided between two slices.
+     *
+     * @param nextHash the hash at which the next slice starts, or {@link #END}
+     */
+    record Slice(List<byte[]> keys, int nextHash) {}
+
+    private final KeyTree inKeyOrder;
+
+    /** Each element is a hash (3 bytes, big-endian) followed by a key. Empty while the slot is small. */
+    private final KeyTree inHashOrder;
+
+    ScanIndex(KeyTree inKeyOrder, KeyTree.Pages pages) {
+        this.inKeyOrder = inKeyOrder;
+        this.inHashOrder = new KeyTree(pages);
+    }
+
+    /** Records a key that has just been added to the slot's tree in key order. */
+    void added(byte[] key) {
+        if (!inHashOrder.isEmpty()) {
+            inHashOrder.add(element(ScanPosition.hash(key), key));
+        } else if (inKeyOrder.size() > MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES) {
+            for (byte[] present : inKeyOrder.slice(0, inKeyOrder.size())) {
+                inHashOrder.add(element(ScanPosition.hash(present), present));
+            }
+        }
+    }
+
+    /** Records that a key has left the slot's tree in key order. Until this call, slices may include the key. */
+    void removed(byte[] key) {
+        if (inKeyOrder.isEmpty()) {
+            inHashOrder.clear();
+        } else if (!inHashOrder.isEmpty()) {
+            inHashOrder.remove(element(ScanPosition.hash(key), key));
+        }
+    }
+
+    /** Returns keys whose hashes are at least {@code fromHash} and less than {@code endHash}, up to about a limit. */
+    Slice slice(int fromHash, int endHash, int limit) {
+        return inHashOrder.isEmpty() ? sort(fromHash, endHash, limit) : readTree(fromHash, endHash, limit);
+    }
+
+    private Slice sort(int fromHash, int endHash, int limit) {
+        List<byte[]> all = inKeyOrder.slice(0, inKeyOrder.size());
+        long[] hashAndIndex = new long[all.size()];
+        int count = 0;
+        for (int i = 0; i < all.size(); i++) {
+            int hash = ScanPosition.hash(all.get(i));
+            if (hash >= fromHash && hash < endHash) {
+                hashAndIndex[count++] = (long) hash << Integer.SIZE | i;
+            }
+        }
+        Arrays.sort(hashAndIndex, 0, count);
+        List<byte[]> keys = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            int hash = (int) (hashAndIndex[i] >>> Integer.SIZE);
+            if (i >= limit && hash != (int) (hashAndIndex[i - 1] >>> Integer.SIZE)) {
+                return new Slice(keys, hash);
+            }
+            keys.add(all.get((int) hashAndIndex[i]));
+        }
+        return new Slice(keys, END);
+    }
+
+    private Slice readTree(int fromHash, int endHash, int limit) {
+        long from = rankOf(fromHash);
+        long end = rankOf(endHash);
+        long to = Math.min(end, from + Math.min(limit, MAX_SLICE_KEYS));
+        List<byte[]> elements = inHashOrder.slice(from, to);
+        int nextHash = END;
+        if (to < end) {
+            int afterLast = hashOf(elements.get(elements.size() - 1)) + 1;
+            long groupEnd = rankOf(afterLast);
+            elements.addAll(inHashOrder.slice(to, groupEnd));
+            nextHash = groupEnd < end ? afterLast : END;
+        }
+        elements.replaceAll(element -> Arrays.copyOfRange(element, HASH_BYTES, element.length));
+        return new Slice(elements, nextHash);
+    }
+
+    void clear() {
+        inHashOrder.clear();
+    }
+
+    private long rankOf(int hash) {
+        return hash >= END ? inHashOrder.size() : inHashOrder.rank(element(hash, new byte[0]));
+    }
+
+    private static int hashOf(byte[] element) {
+        return (element[0] & 0xff) << 16 | (element[1] & 0xff) << 8 | (element[2] & 0xff);
+    }
+
+    private static byte[] element(int hash, byte[] key) {
+        byte[] element = new byte[HASH_BYTES + key.length];
+        element[0] = (byte) (hash >>> 16);
+        element[1] = (byte) (hash >>> 8);
+        element[2] = (byte) hash;
+        System.arraycopy(key, 0, element, HASH_BYTES, key.length);
+        return element;
+    }
+}

@@ -1,0 +1,352 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.SlotReader;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.storage.engine.Page;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of one slot: their values in a bucket, and their keys in ordered indexes. Callers must hold the read lock
+ * to read the slot and the write lock to change it.
+ *
+ * <p>The tree in key order defines which keys exist. A large range delete only cuts keys out of that tree. Their
+ * entries stay in the bucket and in the other indexes as <em>dead entries</em>, which reads ignore, until
+ * {@link #sweep} removes them in the background.
+ */
+final class Slot implements SlotReader, KeyTree.Pages {
+
+    /** One background step removes at most this many entries or bytes, which takes about 0.2 ms. */
+    private static final int SWEPT_KEYS = 64;
+
+    private static final int SWEPT_BYTES = 1 << 20;
+
+    final int number;
+    final SharedBucket shared;
+    final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+
+    private final Bucket bucket;
+    private final KeyTree keys = new KeyTree(this);
+    private final ScanIndex scanIndex = new ScanIndex(keys, this);
+    private @Nullable ExpiryIndex expiries;
+
+    /** The keys that range deletes have cut out and that are not swept yet, or null if there are none. */
+    private @Nullable ArrayDeque<KeyTree> deadKeys;
+
+    private SlotTable table;
+    private long systemKeys;
+    private long dataBytes;
+    private long indexBytes;
+    private boolean discarded;
+    private boolean freed;
+
+    Slot(int number, SharedBucket shared, SlotTable table) {
+        this.number = number;
+        this.shared = shared;
+        this.bucket = shared.bucket;
+        this.table = table;
+    }
+
+    // ---- Reads ----
+
+    @Override
+    public long logTimeMillis() {
+        return table.logTimeMillis.getAcquire();
+    }
+
+    @Override
+    public @Nullable StoredValue get(byte[] key) {
+        return mayBeLive(key) ? bucket.get(key) : null;
+    }
+
+    @Override
+    public @Nullable EntryInfo describe(byte[] key) {
+        return mayBeLive(key) ? bucket.describe(key) : null;
+    }
+
+    /** Returns the entry of a key even if the entry is dead. */
+    @Nullable
+    StoredValue getEvenIfDead(byte[] key) {
+        return bucket.get(key);
+    }
+
+    /** Returns false if the bucket's entry for a key, should there be one, is dead. */
+    boolean mayBeLive(byte[] key) {
+        return deadKeys == null || keys.contains(key);
+    }
+
+    @Override
+    public List<byte[]> keys(KeyInterval interval, boolean reverse, int limit) {
+        return keys.keys(interval, reverse, limit);
+    }
+
+    @Override
+    public long count(KeyInterval interval) {
+        return keys.count(interval);
+    }
+
+    @Override
+    public long countExpired(KeyInterval interval, long nowMillis) {
+        long[] count = {0};
+        if (expiries != null && mayHaveExpired(nowMillis)) {
+            expiries.forEachExpired(nowMillis, key -> {
+                count[0] += interval.contains(key) && mayBeLive(key) ? 1 : 0;
+                return true;
+            });
+        }
+        return count[0];
+    }
+
+    @Override
+    public boolean mayHaveExpired(long nowMillis) {
+        return expiries != null && expiries.earliestMillis() <= nowMillis;
+    }
+
+    /** Examines up to {@code limit} keys that have expired by {@code nowMillis}, and adds the live ones to a list. */
+    void collectExpired(long nowMillis, int limit, List<byte[]> into) {
+        int[] examined = {0};
+        if (expiries != null) {
+            expiries.forEachExpired(nowMillis, key -> {
+                if (mayBeLive(key)) {
+                    into.add(key);
+                }
+                return ++examined[0] < limit;
+            });
+        }
+    }
+
+    /** See {@link ScanIndex#slice}. The result may include the keys of dead entries. */
+    ScanIndex.Slice scan(int fromHash, int endHash, int limit) {
+        return scanIndex.slice(fromHash, endHash, limit);
+    }
+
+    /** Returns the number of entries, including system entries. The apply thread may call this without the lock. */
+    long size() {
+        return keys.size();
+    }
+
+    long systemKeys() {
+        return systemKeys;
+    }
+
+    long dataBytes() {
+        return dataBytes;
+    }
+
+    boolean hasDeadEntries() {
+        return deadKeys != null;
+    }
+
+    boolean belongsTo(SlotTable candidate) {
+        return table == candidate;
+    }
+
+    /** Returns whether {@link #free} has been called, after which the slot must not be read. */
+    boolean isDiscarded() {
+        return discarded;
+    }
+
+    // ---- Writes ----
+
+    /** Inserts or replaces an entry, and returns whether the key is new. */
+    boolean put(byte[] key, byte[] value, long version, long expiresAtMillis) {
+        EntryInfo old = bucket.put(key, value, version, expiresAtMillis);
+        boolean added = (old == null || deadKeys != null) && keys.add(key);
+        if (added) {
+            scanIndex.added(key);
+            countKeys(1, ReservedKeys.isSystem(key) ? 1 : 0);
+            byte[] group = GroupCounts.prefixOf(key);
+            if (group != null) {
+                table.groups.add(group, number);
+            }
+        }
+        countBytes(old == null ? (long) key.length + value.length : (long) value.length - old.valueLength());
+        changeExpiry(key, old == null ? 0 : old.expiresAtMillis(), expiresAtMillis);
+        return added;
+    }
+
+    /** Changes an entry's expiry time, and returns whether the key exists. */
+    boolean setExpiry(byte[] key, long expiresAtMillis) {
+        EntryInfo old = mayBeLive(key) ? bucket.setExpiry(key, expiresAtMillis) : null;
+        if (old != null) {
+            changeExpiry(key, old.expiresAtMillis(), expiresAtMillis);
+        }
+        return old != null;
+    }
+
+    /** Removes an entry and returns its description, or returns null if there is no such key. */
+    @Nullable
+    EntryInfo remove(byte[] key) {
+        if (!keys.remove(key)) {
+            return null;
+        }
+        countKeys(-1, ReservedKeys.isSystem(key) ? -1 : 0);
+        byte[] group = GroupCounts.prefixOf(key);
+        if (group != null) {
+            subtractFromGroup(group, 1);
+        }
+        return removeEntry(key);
+    }
+
+    /** Turns the entries of an interval into dead entries, and returns their keys. The slot owns the returned tree. */
+    KeyTree cut(KeyInterval interval) {
+        KeyTree removed = keys.cut(interval);
+        countKeys(-removed.size(), 0);
+        // The keys of a group are adjacent, so one step covers a whole group.
+        for (byte[] reserved : ReservedKeys.prefixes()) {
+            KeyInterval candidates = KeyInterval.withPrefix(reserved);
+            long end = removed.rank(candidates.to());
+            for (long rank = removed.rank(candidates.from()); rank < end; ) {
+                rank += subtractGroupAt(removed, rank);
+            }
+        }
+        if (deadKeys == null) {
+            deadKeys = new ArrayDeque<>(1);
+        }
+        deadKeys.add(removed);
+        return removed;
+    }
+
+    /** Subtracts the key with the given rank from the counters, or its whole map. Returns the number of keys. */
+    private long subtractGroupAt(KeyTree removed, long rank) {
+        byte[] key = removed.slice(rank, rank + 1).get(0);
+        byte[] group = GroupCounts.prefixOf(key);
+        long count = group != null && ReservedKeys.isOfMap(key) ? removed.count(KeyInterval.withPrefix(group)) : 1;
+        countKeys(0, ReservedKeys.isSystem(key) ? -1 : 0);
+        if (group != null) {
+            subtractFromGroup(group, count);
+        }
+        return count;
+    }
+
+    private void subtractFromGroup(byte[] group, long count) {
+        table.groups.remove(group, number, count, keys.count(KeyInterval.withPrefix(group)) == 0);
+    }
+
+    /** Removes an entry from the bucket and from the indexes other than the tree in key order. */
+    private @Nullable EntryInfo removeEntry(byte[] key) {
+        EntryInfo old = bucket.remove(key);
+        if (old != null) {
+            scanIndex.removed(key);
+            countBytes(-((long) key.length + old.valueLength()));
+            changeExpiry(key, old.expiresAtMillis(), 0);
+        }
+        return old;
+    }
+
+    private void changeExpiry(byte[] key, long oldMillis, long newMillis) {
+        if (oldMillis != newMillis) {
+            if (expiries == null) {
+                expiries = new ExpiryIndex(this);
+            }
+            expiries.change(key, oldMillis, newMillis);
+            table.setEarliestExpiry(number, expiries.earliestMillis());
+        }
+    }
+
+    private void countKeys(long all, long system) {
+        table.keys.addAndGet(all);
+        if (system != 0) {
+            systemKeys += system;
+            table.systemKeys.addAndGet(system);
+        }
+    }
+
+    private void countBytes(long change) {
+        if (change != 0) {
+            dataBytes += change;
+            table.dataBytes.addAndGet(change);
+        }
+    }
+
+    @Override
+    public Page newPage() {
+        return bucket.newPage();
+    }
+
+    @Override
+    public void resized(long bytes) {
+        indexBytes += bytes;
+        table.indexBytes.addAndGet(bytes);
+    }
+
+    /** Moves this slot and its share of the totals to another table. The caller moves the group counts. */
+    void moveTo(SlotTable target) {
+        addTotals(-1);
+        table.set(number, null);
+        table.setEarliestExpiry(number, ExpiryIndex.NEVER);
+        table = target;
+        addTotals(1);
+        table.set(number, this);
+        table.setEarliestExpiry(number, expiries == null ? ExpiryIndex.NEVER : expiries.earliestMillis());
+    }
+
+    private void addTotals(int sign) {
+        table.keys.addAndGet(sign * keys.size());
+        table.systemKeys.addAndGet(sign * systemKeys);
+        table.dataBytes.addAndGet(sign * dataBytes);
+        table.indexBytes.addAndGet(sign * indexBytes);
+    }
+
+    // ---- Background work ----
+
+    /** Removes a few dead entries. */
+    void sweep() {
+        if (deadKeys == null) {
+            return;
+        }
+        KeyTree dead = deadKeys.getFirst();
+        long bytesBefore = dataBytes;
+        for (byte[] key : dead.slice(0, SWEPT_KEYS)) {
+            // A later write may have created the key again.
+            if (!keys.contains(key)) {
+                removeEntry(key);
+            }
+            dead.remove(key);
+            if (bytesBefore - dataBytes >= SWEPT_BYTES) {
+                break;
+            }
+        }
+        if (dead.isEmpty()) {
+            deadKeys.removeFirst();
+            deadKeys = deadKeys.isEmpty() ? null : deadKeys;
+        }
+    }
+
+    /**
+     * Does one step of freeing this slot, after its store has called {@link SharedBucket#retireMember}. The entries are
+     * removed one by one only if other slots continue to use the bucket.
+     *
+     * @return whether the slot is completely freed
+     */
+    boolean free() {
+        if (!discarded) {
+            discarded = true;
+            scanIndex.clear();
+            deadKeys = deadKeys == null ? new ArrayDeque<>(1) : deadKeys;
+            deadKeys.add(keys.cut(KeyInterval.ALL));
+        }
+        if (deadKeys != null && shared.isInUse()) {
+            sweep();
+            return false;
+        }
+        if (!freed) {
+            freed = true;
+            if (deadKeys != null) {
+                deadKeys.forEach(KeyTree::clear);
+                deadKeys = null;
+            }
+            if (expiries != null) {
+                expiries.clear();
+            }
+            shared.leave(number);
+        }
+        return true;
+    }
+}

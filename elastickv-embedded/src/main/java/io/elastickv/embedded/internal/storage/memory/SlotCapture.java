@@ -1,0 +1,148 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.command.MergeChunk;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshot of one slot. The reader visits the keys in order. A writer saves the old version of an entry before its
+ * first change, unless the reader has already passed the key. The slot's lock guards this object.
+ *
+ * <p>A large range delete saves nothing. Its entries stay in the bucket until the reader has finished with the slot, so
+ * the snapshot only remembers their keys.
+ */
+final class SlotCapture {
+
+    /** The approximate heap size of a saved entry, excluding its key and value. */
+    private static final int ENTRY_OVERHEAD_BYTES = 160;
+
+    /**
+     * A value that is saved off the heap counts towards the snapshot's memory limit with its length divided by this.
+     */
+    private static final int OFF_HEAP_DIVISOR = 8;
+
+    /** The reader holds the slot's lock for at most this many keys. */
+    private static final int KEYS_PER_READ = 256;
+
+    /**
+     * The old version of an entry.
+     *
+     * @param value the old value, or null if the key was absent or the value is saved off the heap
+     * @param bytes the amount that counts towards the snapshot's memory limit
+     */
+    private record Saved(@Nullable StoredValue value, boolean offHeap, long bytes) {}
+
+    final Slot slot;
+
+    private final BucketCapture part;
+    private KeyInterval unread = KeyInterval.ALL;
+    private boolean complete;
+
+    // Most slots do not change during a snapshot, so these collections are created on first use.
+    private @Nullable NavigableMap<byte[], Saved> saved;
+    private List<KeyTree> deletedRanges = List.of();
+
+    SlotCapture(BucketCapture part, Slot slot) {
+        this.part = part;
+        this.slot = slot;
+    }
+
+    /** Must be called before a key is written or removed, whether or not the key exists. */
+    void beforeChange(byte[] key) {
+        if (complete || !unread.contains(key) || (saved != null && saved.containsKey(key))) {
+            return;
+        }
+        boolean visible = slot.mayBeLive(key) || deletedRanges.stream().anyMatch(keys -> keys.contains(key));
+        StoredValue old = visible ? slot.getEvenIfDead(key) : null;
+        long bytes = (long) ENTRY_OVERHEAD_BYTES + key.length;
+        Saved entry;
+        if (old != null && part.owner.isLarge(old)) {
+            part.owner.saveLarge(key, old);
+            entry = new Saved(null, true, bytes + old.value().length / OFF_HEAP_DIVISOR);
+        } else {
+            entry = new Saved(old, false, bytes + (old == null ? 0 : old.value().length));
+        }
+        if (saved == null) {
+            saved = new TreeMap<>(Arrays::compareUnsigned);
+        }
+        saved.put(key, entry);
+        part.hold(entry.bytes());
+    }
+
+    /** Must be called after a range delete has turned the entries of {@code keys} into dead entries. */
+    void rangeDeleted(KeyTree keys) {
+        if (deletedRanges.isEmpty()) {
+            deletedRanges = new ArrayList<>();
+        }
+        deletedRanges.add(keys);
+    }
+
+    /** Returns whether the reader has received all entries. Only the reader may call this method. */
+    boolean isComplete() {
+        return complete;
+    }
+
+    /**
+     * Appends the next entries to a list, stopping once they exceed {@code maxBytes}. Locks the slot.
+     *
+     * @return the total length of the appended keys and values
+     */
+    long read(int maxBytes, List<MergeChunk.Entry> into) {
+        slot.lock.readLock().lock();
+        try {
+            if (slot.isDiscarded()) {
+                part.owner.fail("a replica that held part of the captured state was closed");
+                return 0;
+            }
+            List<byte[]> keys = nextKeys();
+            long bytes = 0;
+            int count = 0;
+            while (count < keys.size() && bytes < maxBytes) {
+                byte[] key = keys.get(count++);
+                StoredValue value = takeValue(key);
+                if (value != null) {
+                    into.add(new MergeChunk.Entry(key, value));
+                    bytes += key.length + value.value().length;
+                }
+            }
+            complete = count == keys.size() && count < KEYS_PER_READ;
+            if (!complete) {
+                unread = unread.after(keys.get(count - 1));
+            }
+            return bytes;
+        } finally {
+            slot.lock.readLock().unlock();
+        }
+    }
+
+    /** Returns the smallest unread keys among the slot's current keys, the changed keys and the deleted ranges. */
+    private List<byte[]> nextKeys() {
+        List<byte[]> current = slot.keys(unread, false, KEYS_PER_READ);
+        if ((saved == null || saved.isEmpty()) && deletedRanges.isEmpty()) {
+            return current;
+        }
+        TreeSet<byte[]> union = new TreeSet<>(Arrays::compareUnsigned);
+        union.addAll(current);
+        deletedRanges.forEach(keys -> union.addAll(keys.keys(unread, false, KEYS_PER_READ)));
+        if (saved != null) {
+            saved.keySet().stream().limit(KEYS_PER_READ).forEach(union::add);
+        }
+        return union.stream().limit(KEYS_PER_READ).toList();
+    }
+
+    private @Nullable StoredValue takeValue(byte[] key) {
+        Saved old = saved == null ? null : saved.remove(key);
+        if (old == null) {
+            return slot.getEvenIfDead(key);
+        }
+        part.hold(-old.bytes());
+        return old.offHeap() ? part.owner.takeLarge(key) : old.value();
+    }
+}

@@ -1,0 +1,77 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The slots of a store and the totals over these slots. Each {@link Slot} updates the totals when it changes. Clearing
+ * a store replaces its table, so that all entries disappear at once. Thread-safe.
+ */
+final class SlotTable {
+
+    final AtomicLong logTimeMillis;
+    final AtomicLong keys = new AtomicLong();
+    final AtomicLong systemKeys = new AtomicLong();
+    final AtomicLong dataBytes = new AtomicLong();
+    final AtomicLong indexBytes = new AtomicLong();
+    final GroupCounts groups;
+
+    private final int firstSlot;
+    private final AtomicReferenceArray<@Nullable Slot> slots;
+
+    /**
+     * The earliest expiry time in each slot, or 0 for none. The array lets a search skip slots without locking them.
+     */
+    private final AtomicLongArray earliestExpiries;
+
+    private volatile boolean hadExpiries;
+
+    SlotTable(int firstSlot, int lastSlot, AtomicLong logTimeMillis) {
+        this.firstSlot = firstSlot;
+        this.logTimeMillis = logTimeMillis;
+        this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
+        this.earliestExpiries = new AtomicLongArray(slots.length());
+        this.groups = new GroupCounts(firstSlot, lastSlot);
+    }
+
+    /** Returns a slot, or null if nothing has been written to it or if it has moved to another table. */
+    @Nullable
+    Slot get(int slot) {
+        return slots.get(slot - firstSlot);
+    }
+
+    void set(int slot, @Nullable Slot contents) {
+        slots.set(slot - firstSlot, contents);
+    }
+
+    /** Passes the existing slots from {@code first} to {@code last} to an action. */
+    void forEach(int first, int last, Consumer<Slot> action) {
+        for (int number = first; number <= last; number++) {
+            Slot slot = get(number);
+            if (slot != null) {
+                action.accept(slot);
+            }
+        }
+    }
+
+    void setEarliestExpiry(int slot, long millis) {
+        earliestExpiries.set(slot - firstSlot, millis == ExpiryIndex.NEVER ? 0 : millis);
+        if (millis != ExpiryIndex.NEVER && !hadExpiries) {
+            hadExpiries = true;
+        }
+    }
+
+    /** Returns the first slot in a range that may hold a key expired by {@code nowMillis}, or {@code last + 1}. */
+    int nextWithExpired(int first, int last, long nowMillis) {
+        for (int slot = first; hadExpiries && slot <= last; slot++) {
+            long earliest = earliestExpiries.get(slot - firstSlot);
+            if (earliest != 0 && earliest <= nowMillis) {
+                return slot;
+            }
+        }
+        return last + 1;
+    }
+}

@@ -1,0 +1,144 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The background work of a {@link MemoryStore}: freeing the slots that {@code clear} has discarded, sweeping the dead
+ * entries of range deletes, and resizing buckets. Thread-safe.
+ */
+final class StoreUpkeep {
+
+    /** The buckets in which the store's slots keep their entries. */
+    private final CopyOnWriteArrayList<SharedBucket> buckets = new CopyOnWriteArrayList<>();
+
+    private final Queue<Slot> discardedSlots = new ConcurrentLinkedQueue<>();
+    private final Queue<Slot> slotsToSweep = new ConcurrentLinkedQueue<>();
+
+    /** Tells whether a snapshot still has to read a slot. The caller must hold the slot's lock. */
+    private final Predicate<Slot> isCaptured;
+
+    StoreUpkeep(Predicate<Slot> isCaptured) {
+        this.isCaptured = isCaptured;
+    }
+
+    void add(SharedBucket bucket) {
+        buckets.addIfAbsent(bucket);
+    }
+
+    /** Adds a slot to an existing bucket that starts at {@code firstSlot}. Returns null if no bucket accepts it. */
+    @Nullable
+    SharedBucket joinBucket(int firstSlot, int slot) {
+        for (SharedBucket bucket : buckets) {
+            if (bucket.firstSlot == firstSlot && bucket.tryJoin(slot)) {
+                return bucket;
+            }
+        }
+        return null;
+    }
+
+    /** Forgets the buckets that start after {@code lastSlot}, because their slots have moved to another store. */
+    void forgetBucketsAfter(int lastSlot) {
+        buckets.removeIf(bucket -> bucket.firstSlot > lastSlot);
+    }
+
+    /** Schedules the sweeping of a slot that has dead entries. */
+    void sweepLater(Slot slot) {
+        slotsToSweep.add(slot);
+    }
+
+    /** Schedules the freeing of a slot that the store no longer uses. */
+    void discard(Slot slot) {
+        slot.shared.retireMember();
+        discardedSlots.add(slot);
+    }
+
+    /** Hands the discarded slots to the store that replaces this one. */
+    void moveDiscardedTo(StoreUpkeep successor) {
+        for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
+            successor.discardedSlots.add(slot);
+        }
+    }
+
+    boolean hasWork() {
+        return !discardedSlots.isEmpty()
+                || !slotsToSweep.isEmpty()
+                || buckets.stream().anyMatch(shared -> shared.bucket.isResizing());
+    }
+
+    /**
+     * Does one small step, and returns false if there was nothing to do.
+     *
+     * @param table the store's current table; slots that have left it are no longer swept here
+     */
+    boolean step(SlotTable table) {
+        return step(discardedSlots, Slot::free, slot -> true)
+                || step(slotsToSweep, StoreUpkeep::sweep, slot -> slot.belongsTo(table))
+                || resizeBucket();
+    }
+
+    /** Works on the first slot of a queue that no snapshot needs. {@code work} returns whether the slot is finished. */
+    private boolean step(Queue<Slot> queue, Predicate<Slot> work, Predicate<Slot> isOurs) {
+        for (Slot slot : queue) {
+            slot.lock.writeLock().lock();
+            try {
+                boolean ours = isOurs.test(slot);
+                if (ours && isCaptured.test(slot)) {
+                    continue;
+                }
+                if (!ours || work.test(slot)) {
+                    queue.remove(slot);
+                }
+                return true;
+            } finally {
+                slot.lock.writeLock().unlock();
+            }
+        }
+        return false;
+    }
+
+    private static boolean sweep(Slot slot) {
+        slot.sweep();
+        return !slot.hasDeadEntries();
+    }
+
+    private boolean resizeBucket() {
+        for (SharedBucket shared : buckets) {
+            if (shared.bucket.isResizing()) {
+                shared.bucket.moveEntries();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void compact() {
+        buckets.removeIf(shared -> !shared.isInUse());
+        buckets.forEach(shared -> shared.bucket.compact());
+    }
+
+    long offHeapBytes() {
+        return buckets.stream()
+                .mapToLong(shared -> shared.bucket.offHeapBytes())
+                .sum();
+    }
+
+    /** Frees all discarded slots now, even if a snapshot still needs them. Such a snapshot fails at its next read. */
+    void freeDiscarded() {
+        for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
+            boolean freed = false;
+            while (!freed) {
+                slot.lock.writeLock().lock();
+                try {
+                    freed = slot.free();
+                } finally {
+                    slot.lock.writeLock().unlock();
+                }
+            }
+        }
+        slotsToSweep.clear();
+    }
+}
