@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
  *
  * @param hash the key hash; not negative
  * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends, or 0
- *     if the scan is unknown. A replica uses the ID to find the list of keys that it built for an earlier page of the
- *     same scan.
+ *     if the scan is unknown. This version ignores the ID. During a rolling upgrade, replicas of release 0.1.0 use the
+ *     ID to find the list of keys that they built for an earlier page of the same scan.
  */
 public record ScanPosition(int slot, int hash, int scanId) {
 
