@@ -26,7 +26,6 @@ final class SlotQueries {
     private static final byte[] NOTHING = {};
     private static final int KEYS_PER_READ = 128;
     private static final int PAGE_ENTRIES = 1_000;
-    private static final int COUNTED_ENTRIES = 100_000;
     private static final long PAGE_BYTES = 1 << 20;
 
     private SlotQueries() {}
@@ -49,7 +48,9 @@ final class SlotQueries {
         }
         SlotQuery.Entries asked = (SlotQuery.Entries) query;
         int last = Math.min(asked.lastSlot(), state.owned.endOfRun(asked.slot()));
-        QueryResult page = entries(state.store, asked, last, now);
+        QueryResult page = asked.detail() == Detail.COUNT
+                ? new SlotAnswer.Entries(count(state.store, asked, last, now), List.of(), last + 1, NOTHING)
+                : entries(state.store, asked, last, now);
         state.store.checkKept(last);
         return page;
     }
@@ -79,9 +80,19 @@ final class SlotQueries {
         return entry == null ? null : new StoredValue(NOTHING, entry.version(), entry.expiresAtMillis());
     }
 
+    /** Counts the entries of a map from the store's counters. The query's prefix must be that of the whole map. */
+    private static long count(ShardStore store, SlotQuery.Entries query, int last, long now) {
+        if (query.afterKey().length == 0) {
+            return store.countMap(query.prefix(), query.slot(), last, now);
+        }
+        // A node of the previous release counts in pages, and has answered up to a key in the middle of this slot.
+        KeyInterval unread = KeyInterval.withPrefix(query.prefix()).after(query.afterKey());
+        long inSlot = store.read(query.slot(), reader -> reader.count(unread) - reader.countExpired(unread, now));
+        return inSlot + (query.slot() < last ? store.countMap(query.prefix(), query.slot() + 1, last, now) : 0);
+    }
+
     private static SlotAnswer.Entries entries(ShardStore store, SlotQuery.Entries query, int last, long now) {
         List<MergeChunk.Entry> found = new ArrayList<>();
-        long count = 0;
         long bytes = 0;
         KeyInterval ofMap = KeyInterval.withPrefix(query.prefix());
         int slot = store.nextSlot(query.slot(), query.prefix());
@@ -97,12 +108,10 @@ final class SlotQueries {
                 if (value == null || Timed.isExpired(value.expiresAtMillis(), now) || ReservedKeys.isSystem(key)) {
                     continue;
                 }
-                if (query.detail() != Detail.COUNT) {
-                    found.add(new MergeChunk.Entry(key, value));
-                    bytes += key.length + value.value().length;
-                }
-                if (++count == COUNTED_ENTRIES || found.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {
-                    return new SlotAnswer.Entries(count, found, slot, key);
+                found.add(new MergeChunk.Entry(key, value));
+                bytes += key.length + value.value().length;
+                if (found.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {
+                    return new SlotAnswer.Entries(found.size(), found, slot, key);
                 }
             }
             if (keys.size() == KEYS_PER_READ) {
@@ -112,6 +121,6 @@ final class SlotQueries {
                 slot = store.nextSlot(slot + 1, query.prefix());
             }
         }
-        return new SlotAnswer.Entries(count, found, last + 1, NOTHING);
+        return new SlotAnswer.Entries(found.size(), found, last + 1, NOTHING);
     }
 }

@@ -65,6 +65,14 @@ final class MapCostTest {
     }
 
     @Test
+    void theSizeOfALargeMapTakesOneQueryPerShard() {
+        fill(110_000, i -> "{tenant}" + i);
+
+        assertThat(map.size()).isEqualTo(110_000);
+        assertThat(fixture.longReads).hasValue(SHARDS);
+    }
+
+    @Test
     void theSizeExcludesExpiredEntriesThatAreNotRemovedYet() {
         fill(10, i -> "k" + i);
         map.withExpiry(Expiry.after(Duration.ofMillis(50))).put("k3", 3L);
