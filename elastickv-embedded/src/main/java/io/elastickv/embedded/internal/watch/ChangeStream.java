@@ -213,9 +213,8 @@ final class ChangeStream<K, V> {
                 // not received yet, move the cursor forward to that position. The subscriber misses nothing, because
                 // the entries are read afterwards and include the skipped changes.
                 //
-                // Leave out the remaining slots of the storage bucket (a fixed range of slots) that is being read. For
-                // those, the replica may reuse a list of keys that it made before "later", which would lack the keys
-                // created since.
+                // Leave out the slots just after the one that is being read. For those, a node of the previous release
+                // may reuse a list of keys that it made before "later", which would lack the keys created since.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);

@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +36,7 @@ public record EntryPage(
     private static final int SCAN_KEYS = 500;
     private static final long PAGE_BYTES = 1 << 20;
     private static final long GROWTH = 32;
+    private static final int SLOTS_LISTED_TOGETHER = 256;
 
     /** Reads one page. A read that has failed can be repeated. */
     public interface Source {
@@ -122,13 +122,12 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot after {@code slot} at which a scan is certain to list the keys anew. Slots are stored in
-     * fixed ranges called buckets. While a scan stays within one bucket, a replica may reuse the key list that it
-     * created for an earlier page. The result is therefore the first slot of the next bucket.
+     * Returns the first slot after {@code slot} at which a scan is certain to list the keys anew. During a rolling
+     * upgrade, a node of the previous release may answer the scan. Such a node lists the keys of
+     * {@link #SLOTS_LISTED_TOGETHER} slots at once, and reuses that list for later pages.
      */
     static int nextRelistableSlot(int slot) {
-        int bucketSlots = StorageOptions.DEFAULTS.slotsPerBucket();
-        return (slot / bucketSlots + 1) * bucketSlots;
+        return (slot / SLOTS_LISTED_TOGETHER + 1) * SLOTS_LISTED_TOGETHER;
     }
 
     /**
