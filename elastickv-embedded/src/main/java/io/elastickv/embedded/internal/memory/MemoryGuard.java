@@ -46,6 +46,8 @@ public final class MemoryGuard {
     private final long limitBytes;
     private final LongSupplier storedBytes;
     private final @Nullable LongSupplier processBytes;
+    private final long heapBytes;
+    private final LongSupplier storedOnHeap;
 
     /**
      * The amount of data that was stored when the process came near its memory limit. Deleting data frees space inside
@@ -68,6 +70,24 @@ public final class MemoryGuard {
      * @param processBytes measures the process's memory, or null if {@code limitBytes} applies to the stored data
      */
     MemoryGuard(String node, long limitBytes, LongSupplier storedBytes, @Nullable LongSupplier processBytes) {
+        this(node, limitBytes, storedBytes, processBytes, HEAP_BYTES, StoredBytes.HEAP::total);
+    }
+
+    /**
+     * Creates a guard with a given limit for the heap.
+     *
+     * @param heapBytes the part of the heap that data may use
+     * @param storedOnHeap measures the data on the heap
+     */
+    MemoryGuard(
+            String node,
+            long limitBytes,
+            LongSupplier storedBytes,
+            @Nullable LongSupplier processBytes,
+            long heapBytes,
+            LongSupplier storedOnHeap) {
+        this.heapBytes = heapBytes;
+        this.storedOnHeap = storedOnHeap;
         this.node = node;
         this.limitBytes = limitBytes;
         this.storedBytes = storedBytes;
@@ -111,7 +131,7 @@ public final class MemoryGuard {
      * even with off-heap storage.
      */
     public long historyCapacityBytes() {
-        return Math.min(limitBytes, HEAP_BYTES);
+        return Math.min(limitBytes, heapBytes);
     }
 
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
@@ -147,7 +167,7 @@ public final class MemoryGuard {
         if (processBytes == null) {
             return new MemoryRoom(false, new Pool(limitBytes - stored + historyBytes, limitBytes), Pool.UNLIMITED);
         }
-        Pool heap = new Pool(HEAP_BYTES - StoredBytes.HEAP.total(), HEAP_BYTES);
+        Pool heap = new Pool(heapBytes - storedOnHeap.getAsLong(), heapBytes);
         long used = processBytes.getAsLong();
         if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
@@ -162,24 +182,42 @@ public final class MemoryGuard {
     /** Checks the memory usage, and returns whether {@link #isFull} has changed. Call it several times per second. */
     public boolean poll() {
         long stored = storedBytes.getAsLong();
-        boolean now = processBytes == null
-                ? reaches(stored, limitBytes)
-                : (fillsProcess(stored, processBytes) || reaches(StoredBytes.HEAP.total(), HEAP_BYTES));
-        if (now == full) {
+        String reached = reachedLimit(stored);
+        if ((reached != null) == full) {
             return false;
         }
-        full = now;
-        if (now) {
+        full = reached != null;
+        if (full) {
             LOG.warn(
-                    "node {} is full with {} MiB of data, so its shards accept only reads and deletes."
-                            + " Delete data, add nodes or give the node more memory. The node stores {}",
+                    "node {} is full with {} MiB of data, so its shards accept only reads and deletes. {}",
                     node,
                     stored >> 20,
-                    describe());
+                    reached);
         } else {
             LOG.info("node {} has room for writes again", node);
         }
         return true;
+    }
+
+    /** Describes the limit that the node has reached and how to make room. Returns null if the node has room. */
+    private @Nullable String reachedLimit(long stored) {
+        if (processBytes == null) {
+            return reaches(stored, limitBytes)
+                    ? "The entries have reached the " + (limitBytes >> 20) + " MiB of the heap that data may use."
+                            + " Delete data, add nodes, use off-heap storage, or raise "
+                            + (limitBytes < heapBytes ? "memoryLimit." : "-Xmx.")
+                    : null;
+        }
+        if (fillsProcess(stored, processBytes)) {
+            return "The process uses " + (processBytes.getAsLong() >> 20) + " MiB of its memory limit of "
+                    + (limitBytes >> 20) + " MiB. Delete data, add nodes, or raise memoryLimit or the limit of the"
+                    + " container.";
+        }
+        return reaches(storedOnHeap.getAsLong(), heapBytes)
+                ? "The entries are off heap, but the counters of the maps and other data on the heap have reached the "
+                        + (heapBytes >> 20) + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
+                        + " raise -Xmx."
+                : null;
     }
 
     private boolean fillsProcess(long stored, LongSupplier process) {

@@ -59,7 +59,8 @@ public final class FullNodes {
                 ? null
                 : new OverloadedException(
                         "shard " + shard.id() + ": the memory of " + nodes
-                                + " is full; delete keys, give the nodes more memory, or add nodes",
+                                + " is full; delete keys, give the nodes more memory, or add nodes (the log"
+                                + " of a full node names the limit that it has reached)",
                         RETRY_AFTER);
     }
 

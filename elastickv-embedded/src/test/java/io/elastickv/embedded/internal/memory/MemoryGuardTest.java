@@ -2,13 +2,19 @@ package io.elastickv.embedded.internal.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 final class MemoryGuardTest {
+    private static final long MIB = 1 << 20;
+
     private long stored;
     private long used;
     private final MemoryGuard guard = new MemoryGuard("n", 1_000, () -> stored, () -> used);
@@ -29,6 +35,36 @@ final class MemoryGuardTest {
         assertThat(isFullWith(499, 860)).isFalse();
         assertThat(isFullWith(500, 860)).isTrue();
         assertThat(isFullWith(300, 950)).as("the room was not used again").isTrue();
+    }
+
+    @Test
+    void theWarningNamesTheLimitThatWasReached() {
+        assertThat(warningOf(new MemoryGuard("n", 400 * MIB, () -> 200 * MIB, () -> 350 * MIB, 44 * MIB, () -> 0)))
+                .contains("uses 350 MiB of its memory limit of 400 MiB", "memoryLimit")
+                .doesNotContain("heap", "-Xmx");
+        assertThat(warningOf(new MemoryGuard("n", 400 * MIB, () -> MIB, () -> 200 * MIB, 44 * MIB, () -> 44 * MIB)))
+                .contains("44 MiB of the heap", "-Xmx")
+                .doesNotContain("400", "memoryLimit");
+        assertThat(warningOf(new MemoryGuard("n", 44 * MIB, () -> 44 * MIB, null, 44 * MIB, () -> 44 * MIB)))
+                .contains("44 MiB of the heap", "-Xmx")
+                .doesNotContain("memoryLimit");
+        assertThat(warningOf(new MemoryGuard("n", 20 * MIB, () -> 20 * MIB, null, 44 * MIB, () -> 20 * MIB)))
+                .contains("20 MiB of the heap", "memoryLimit")
+                .doesNotContain("-Xmx");
+    }
+
+    private static String warningOf(MemoryGuard full) {
+        Logger logger = (Logger) LoggerFactory.getLogger(MemoryGuard.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            assertThat(full.poll()).isTrue();
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list).hasSize(1);
+        return log.list.get(0).getFormattedMessage();
     }
 
     @Test
