@@ -86,9 +86,13 @@ public final class SystemEntries {
     }
 
     List<byte[]> keysFrom(int slot, byte kind) {
-        return slot > lastSlot
-                ? List.of()
-                : store.keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE);
+        if (slot > lastSlot) {
+            return List.of();
+        }
+        // An application's key may have the same prefix. Only a system key also has a valid checksum.
+        return store.keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE).stream()
+                .filter(ReservedKeys::isSystem)
+                .toList();
     }
 
     /** Removes the callers' entries. There is neither an intent nor history then. */
