@@ -275,6 +275,23 @@ public interface DistributedMap<K, V> {
     Iterable<Map.Entry<K, V>> entries(K prefix);
 
     /**
+     * Returns all entries in ascending key order, as a range that can be narrowed. Reading the range sends requests to
+     * all shards and merges the results. See {@link KeyRange} for the guarantees.
+     *
+     * <pre>{@code
+     * var events = node.map("events", OrderedCodecs.int64(), Codecs.utf8());
+     * events.range().from(100L).before(200L).forEach(System.out::println);
+     * }</pre>
+     *
+     * @return the range of all entries
+     * @throws InvalidRequestException if the map's key codec does not {@linkplain Codec#preservesOrder preserve order}
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default KeyRange<K, V> range() {
+        throw new UnsupportedOperationException("range");
+    }
+
+    /**
      * Reads a consistent snapshot of all entries. The snapshot contains either all or none of the changes that a
      * transaction made to this map. This method is as expensive as {@link Backups#scan}.
      *

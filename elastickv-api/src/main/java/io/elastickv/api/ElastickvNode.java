@@ -59,6 +59,25 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns the map with the given name as a map whose keys consist of a partition key and a sort key. As with
+     * {@link #map}, the map does not have to be created first. See {@link PartitionedMap} for an example.
+     *
+     * @param <P> the type of the partition keys
+     * @param <S> the type of the sort keys
+     * @param <V> the type of the values
+     * @param name the name of the map, which may be any string of 1 to 256 characters
+     * @param partitionKeys the codec for partition keys, which may be any codec
+     * @param sortKeys the codec for sort keys, which must {@linkplain Codec#preservesOrder preserve order}
+     * @param values the codec that converts values to and from bytes
+     * @return the map
+     * @throws InvalidRequestException if the name is empty or too long, or {@code sortKeys} does not preserve order
+     */
+    default <P, S, V> PartitionedMap<P, S, V> partitionedMap(
+            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
+        throw new UnsupportedOperationException("partitionedMap");
+    }
+
+    /**
      * Returns a watch for changes to one key of the store.
      *
      * @param key the key to watch

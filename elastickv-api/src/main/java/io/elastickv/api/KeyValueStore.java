@@ -330,6 +330,25 @@ public interface KeyValueStore {
     }
 
     /**
+     * Returns the keys that start with a prefix, in ascending order, as a range that can be narrowed. The prefix must
+     * contain a complete {@linkplain KeySlot hash tag}, so that all these keys are in one slot. The keys and the bounds
+     * of the range are whole keys, including the prefix.
+     *
+     * <pre>{@code
+     * KeyRange<Bytes, VersionedValue> log = store.partition(Bytes.utf8("log:{ann}:"));
+     * long removed = log.before(Bytes.utf8("log:{ann}:2024")).delete();
+     * }</pre>
+     *
+     * @param prefix the prefix of the keys
+     * @return the range of all keys with the prefix
+     * @throws InvalidRequestException if the prefix has no complete hash tag, or is too long for a key
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default KeyRange<Bytes, VersionedValue> partition(Bytes prefix) {
+        throw new UnsupportedOperationException("partition");
+    }
+
+    /**
      * Reads one page of a scan over all keys. See {@link ScanCursor} for the guarantees of a scan and for an example.
      *
      * @param cursor {@link ScanCursor#START} for the first page, or else {@link ScanPage#next()} of the previous page

@@ -1,7 +1,9 @@
 package io.elastickv.micrometer;
 
+import io.elastickv.api.AsyncKeyRange;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.AsyncSlotView;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.SlotView;
@@ -11,10 +13,12 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +38,7 @@ public final class ObservedStores {
 
     private static final Set<Class<?>> STORES = Set.of(KeyValueStore.class, AsyncKeyValueStore.class);
     private static final Set<Class<?>> SLOTS = Set.of(SlotView.class, AsyncSlotView.class);
+    private static final Set<Class<?>> RANGES = Set.of(KeyRange.class, AsyncKeyRange.class);
 
     private ObservedStores() {}
 
@@ -65,18 +70,26 @@ public final class ObservedStores {
             if (method.getDeclaringClass() == Object.class) {
                 return method.getName().equals("equals") ? proxy == arguments[0] : call(method, arguments);
             }
-            if (STORES.contains(returned) || SLOTS.contains(returned)) {
+            if (STORES.contains(returned) || SLOTS.contains(returned) || RANGES.contains(returned)) {
                 return proxy(returned, call(method, arguments), registry);
             }
             if (returned == Iterable.class) {
                 // Run the default keys() method on the proxy, so that the scan of each page is observed.
                 return InvocationHandler.invokeDefault(proxy, method, arguments);
             }
+            if (returned == Iterator.class
+                    || returned == Stream.class
+                    || method.getDeclaringClass() == Iterable.class) {
+                // The iteration over a range reads its pages later, at a pace that the caller determines.
+                return call(method, arguments);
+            }
             return observe(method, arguments);
         }
 
         private @Nullable Object observe(Method method, Object[] arguments) throws Throwable {
-            String operation = (SLOTS.contains(method.getDeclaringClass()) ? "slot." : "") + method.getName();
+            Class<?> view = method.getDeclaringClass();
+            String operation =
+                    (SLOTS.contains(view) ? "slot." : RANGES.contains(view) ? "range." : "") + method.getName();
             Observation observation = Observation.createNotStarted("elastickv.calls", registry)
                     .contextualName("elastickv " + operation)
                     .lowCardinalityKeyValue("operation", operation)

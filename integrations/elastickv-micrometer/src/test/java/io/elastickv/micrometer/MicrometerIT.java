@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.LocalCluster;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -85,6 +87,12 @@ class MicrometerIT {
             assertThat(calls("slot.size", "ok")).isEqualTo(1);
             assertThat(store.keys()).containsExactly(KEY);
             assertThat(calls("scan", "ok")).isPositive();
+            Bytes tagged = Bytes.utf8("{p}1");
+            store.put(tagged, KEY);
+            KeyRange<Bytes, VersionedValue> range = store.partition(Bytes.utf8("{p}"));
+            assertThat(range).hasSize(1);
+            assertThat(range.from(tagged).async().count().join()).isOne();
+            assertThat(calls("range.count", "ok")).isEqualTo(1);
             store.clear();
             assertThat(calls("clear", "ok")).isEqualTo(1);
         }

@@ -274,7 +274,7 @@ public sealed interface Command extends Encodable {
 
     /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
-            permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker, LimitHistory {
+            permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker, LimitHistory, RangeCommand {
         int slot();
     }
 
@@ -506,6 +506,8 @@ public sealed interface Command extends Encodable {
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
             case 49 -> LimitHistory.read(in);
+            case 50 -> RangeCommand.Delete.read(in);
+            case 51 -> RangeCommand.Reserve.read(in);
             default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }

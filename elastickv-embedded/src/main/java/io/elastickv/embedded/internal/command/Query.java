@@ -198,7 +198,7 @@ public sealed interface Query extends Encodable {
     }
 
     /** A query that names its slot explicitly. */
-    sealed interface OnSlot extends Query permits SlotQuery {
+    sealed interface OnSlot extends Query permits SlotQuery, RangeQuery {
         int slot();
     }
 
@@ -231,6 +231,10 @@ public sealed interface Query extends Encodable {
             case 11 -> SlotQuery.Changes.read(in);
             case 12 -> new SlotQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
             case 13 -> new SlotQuery.Turn(Fields.slot(in), in.getBytes(LeaseCommand.MAX_NAME_BYTES), in.getLong());
+            case 14 -> RangeQuery.Page.read(in);
+            case 15 -> RangeQuery.Count.read(in);
+            case 16 -> RangeQuery.MapPage.read(in);
+            case 17 -> RangeQuery.MapCount.read(in);
             default -> throw new MalformedMessageException("unknown query type " + type);
         };
     }

@@ -226,7 +226,7 @@ public sealed interface QueryResult extends Encodable {
     }
 
     /** The result of a {@link Query.OnSlot}. */
-    sealed interface OnSlot extends QueryResult permits SlotAnswer {}
+    sealed interface OnSlot extends QueryResult permits SlotAnswer, RangePage {}
 
     /** Reads a result's type code and fields. */
     static QueryResult read(ByteReader in) {
@@ -247,6 +247,7 @@ public sealed interface QueryResult extends Encodable {
             case 13 -> SlotAnswer.Changes.read(in);
             case 14 -> SlotAnswer.Observed.read(in);
             case 15 -> new SlotAnswer.Turn(in.getZigzag(), in.getBoolean(), Fields.owner(in));
+            case 16 -> RangePage.read(in);
             default -> throw new MalformedMessageException("unknown query result type " + type);
         };
     }

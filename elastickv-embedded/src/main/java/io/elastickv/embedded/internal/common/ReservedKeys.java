@@ -31,6 +31,9 @@ public final class ReservedKeys {
     private static final int TAG_BYTES = 5;
     private static final int NAME_OFFSET = SYSTEM.length + 1 + TAG_BYTES;
 
+    /** An interval that contains all system keys. */
+    public static final KeyInterval SYSTEM_KEYS = KeyInterval.withPrefix(SYSTEM);
+
     private ReservedKeys() {}
 
     /** Holds a hash tag for each slot. The tags are computed on first use. */

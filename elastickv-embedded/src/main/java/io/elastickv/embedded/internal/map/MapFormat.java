@@ -6,8 +6,10 @@ import io.elastickv.api.CodecException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.routing.ApiMapping;
+import io.elastickv.embedded.internal.routing.RangeFormat;
 import io.elastickv.embedded.internal.watch.Decoder;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Objects;
 
 /** Converts between the entries of one map and the keys and values of the store. */
@@ -32,11 +34,38 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
     }
 
     Bytes storeKey(K key) {
-        byte[] encoded = UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key")));
+        return withPrefix(UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key"))));
+    }
+
+    Bytes withPrefix(byte[] encoded) {
         return UnsafeBytes.wrap(ByteBuffer.allocate(prefix.length + encoded.length)
                 .put(prefix)
                 .put(encoded)
                 .array());
+    }
+
+    /** Returns the format of the map's key ranges, provided that the key codec preserves order. */
+    RangeFormat<K, V> ordered() {
+        requireOrder(keys, "key");
+        return ranges(keys);
+    }
+
+    RangeFormat<K, V> ranges(Codec<K> bounds) {
+        return new RangeFormat<>(prefix, bounds, (at, stored) -> Map.entry(key(at), value(at, stored.value())));
+    }
+
+    /** @param role names the kind of key in the error message */
+    void requireOrder(Codec<?> codec, String role) {
+        if (!codec.preservesOrder()) {
+            String advice = codec.typeName().equals("Long")
+                    ? "Use OrderedCodecs.int64(), because Codecs.int64() stores decimal text,"
+                            + " in which 10 sorts before 9."
+                    : "Use a codec from OrderedCodecs, such as OrderedCodecs.uuid() or OrderedCodecs.record(type), or"
+                            + " override preservesOrder() in your own codec.";
+            throw ApiMapping.invalid("map " + name + ": The " + role + " codec for " + codec.typeName()
+                    + " does not preserve order, so it cannot be used for ranges. " + advice
+                    + " Entries that were written with another codec must be copied to a new map.");
+        }
     }
 
     public Bytes encode(V value) {

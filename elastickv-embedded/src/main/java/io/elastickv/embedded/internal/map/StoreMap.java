@@ -4,6 +4,7 @@ import io.elastickv.api.AsyncDistributedMap;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
@@ -11,6 +12,7 @@ import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
+import io.elastickv.embedded.internal.routing.StoreRange;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Implements {@link DistributedMap}. This class holds the settings of a map and runs the operations of {@link AsyncMap}
  * in blocking form.
  */
-public final class StoreMap<K, V> implements DistributedMap<K, V> {
+public sealed class StoreMap<K, V> implements DistributedMap<K, V> permits StorePartitionedMap {
     private final Store store;
     private final MapServices services;
     private final MapFormat<K, V> format;
@@ -38,6 +40,11 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
 
     public StoreMap(Store store, MapServices services, MapFormat<K, V> format) {
         this(store, services, format, null, null);
+    }
+
+    /** Creates a map with the same entries and settings as {@code other}. */
+    StoreMap(StoreMap<K, V> other) {
+        this(other.store, other.services, other.format, other.expiry, other.bound);
     }
 
     private StoreMap(
@@ -51,6 +58,10 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
         this.format = format;
         this.expiry = expiry;
         this.bound = bound;
+    }
+
+    Store store() {
+        return store;
     }
 
     public MapFormat<K, V> format() {
@@ -233,6 +244,11 @@ public final class StoreMap<K, V> implements DistributedMap<K, V> {
     public Iterable<Map.Entry<K, V>> entries(K prefix) {
         byte[] encoded = ApiMapping.checkKey(storeKey(prefix));
         return () -> new EntryIterator<>(store, format, encoded);
+    }
+
+    @Override
+    public KeyRange<K, V> range() {
+        return new StoreRange<>(store, new MapRangeSource(), format.ordered());
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.commit.Coordinators;
@@ -458,6 +459,12 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     @Override
     public <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
         return services.map(name, keys, values);
+    }
+
+    @Override
+    public <P, S, V> PartitionedMap<P, S, V> partitionedMap(
+            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
+        return services.partitionedMap(name, partitionKeys, sortKeys, values);
     }
 
     @Override

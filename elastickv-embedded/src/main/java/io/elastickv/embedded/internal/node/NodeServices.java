@@ -5,6 +5,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
+import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.commit.Coordinators;
 import io.elastickv.embedded.internal.commit.TwoPhaseCommit;
@@ -15,6 +16,7 @@ import io.elastickv.embedded.internal.map.MapFormat;
 import io.elastickv.embedded.internal.map.MapServices;
 import io.elastickv.embedded.internal.map.SizeBounds;
 import io.elastickv.embedded.internal.map.StoreMap;
+import io.elastickv.embedded.internal.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -68,6 +70,11 @@ final class NodeServices {
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
         return new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
+    }
+
+    <P, S, V> PartitionedMap<P, S, V> partitionedMap(
+            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
+        return StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
     }
 
     KeyWatch<Bytes, Bytes> watch(Bytes key, boolean exact) {

@@ -9,6 +9,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.KeyInfo;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.MultiPutResult;
@@ -228,6 +229,11 @@ final class BlockingStore implements KeyValueStore {
     @Override
     public Map<Bytes, VersionedValue> snapshot(Collection<Bytes> keys) {
         return store.acrossSlots().snapshot(store, keys);
+    }
+
+    @Override
+    public KeyRange<Bytes, VersionedValue> partition(Bytes prefix) {
+        return StoreRange.partition(store, prefix);
     }
 
     @Override

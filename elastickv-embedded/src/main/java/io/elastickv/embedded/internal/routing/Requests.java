@@ -70,8 +70,13 @@ final class Requests {
                 .send();
     }
 
-    private void writeOnce(
-            int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+    /** Calls {@code send}, and calls it again for as long as a transaction blocks the request. */
+    <R> void repeatWhileBlocked(long deadlineNanos, Consumer<Completion<R>> send, Completion<R> completion) {
+        new BlockedRequests<>(router, deadlineNanos, null, send, completion).send();
+    }
+
+    /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
+    void writeOnce(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         ShardRoute owner = openTable().ofSlot(slot);
         OverloadedException refusal = router.fullNodes().refusal(owner, command);
         if (refusal != null) {
@@ -100,7 +105,8 @@ final class Requests {
                 .send();
     }
 
-    private void readOnce(
+    /** Like {@link #read}, but the result may be {@link QueryResult.Blocked}. */
+    void readOnce(
             int slot,
             Query query,
             ReadConsistency consistency,
@@ -150,7 +156,7 @@ final class Requests {
                 new ShardOperation.Read(
                         ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, told),
                 0);
-        new BlockedRequests<>(router, deadlineNanos, null, send, completion).send();
+        repeatWhileBlocked(deadlineNanos, send, completion);
     }
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.util.List;
@@ -377,6 +378,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                     @Override
                     public void success(CommandResult result) {
                         if (isStillAt(read, asked)) {
+                            if (read.query instanceof RangeQuery.InSlot range) {
+                                read.query = range.asOf(millis);
+                            }
                             attempt(read);
                         }
                     }

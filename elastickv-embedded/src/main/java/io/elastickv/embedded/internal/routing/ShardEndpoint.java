@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
@@ -76,7 +78,9 @@ public final class ShardEndpoint {
 
     /** Proposes a command; {@code envelope} passes to the log. The result given to the callback is a CommandResult. */
     public void write(byte[] envelope, ProposalCallback callback) {
-        if (!relief.isEmpty() && group.status().role() == Role.LEADER && !admits(envelope)) {
+        boolean restricted =
+                !relief.isEmpty() || !stateMachine.system().reservations.isEmpty();
+        if (restricted && group.status().role() == Role.LEADER && !admits(envelope)) {
             callback.notProposed(ProposalCallback.Refusal.OVERLOADED, null);
             return;
         }
@@ -85,8 +89,9 @@ public final class ShardEndpoint {
     }
 
     private boolean admits(byte[] envelope) {
-        return relief.admits(
-                CommandCodec.decode(envelope).command(), group.loop().nowNanos());
+        Command command = CommandCodec.decode(envelope).command();
+        return !stateMachine.system().reservations.delays(command, group.clockMillis())
+                && (relief.isEmpty() || relief.admits(command, group.loop().nowNanos()));
     }
 
     /** Answers {@code query} with a state that contains everything acknowledged before this call. */
@@ -135,6 +140,8 @@ public final class ShardEndpoint {
     private static boolean takesLong(Query query) {
         return query instanceof Query.Scan
                 || query instanceof SlotQuery.Entries
+                || (query instanceof RangeQuery
+                        && !(query instanceof RangeQuery.Page page && page.limit() <= MANY_KEYS))
                 || query instanceof Query.SlotKeys
                 || query instanceof Query.RandomKey
                 || (query instanceof Query.GetMany many && many.keys().size() > MANY_KEYS);

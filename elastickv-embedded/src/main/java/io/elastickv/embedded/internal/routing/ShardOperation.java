@@ -103,7 +103,8 @@ abstract class ShardOperation {
 
     /** A query. */
     static final class Read extends ShardOperation {
-        final Query query;
+        /** The query. A range query is replaced after it has advanced the log time. */
+        Query query;
         /** How old the answer may be: 0 for linearizable, {@link Long#MAX_VALUE} for whatever the replica has. */
         final long maxStalenessNanos;
         /**

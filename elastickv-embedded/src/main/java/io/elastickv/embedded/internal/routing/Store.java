@@ -15,6 +15,8 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.TransactionCommand;
@@ -153,6 +155,11 @@ public final class Store {
         return future(ShardCalls.since(
                 ClusterVersion.SECOND,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+    }
+
+    /** Sends a range query to the shard that owns the query's slot. */
+    public <R extends QueryResult> CompletableFuture<R> readRange(RangeQuery query, Class<R> type) {
+        return future(RangeCalls.read(query, type));
     }
 
     /**

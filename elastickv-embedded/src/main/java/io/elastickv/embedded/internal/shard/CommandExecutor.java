@@ -18,10 +18,12 @@ import io.elastickv.embedded.internal.command.CommandResult.Written;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.embedded.internal.system.KeyRanges;
 import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -101,6 +103,10 @@ final class CommandExecutor {
         }
         if (command instanceof AtomicBatch batch) {
             return onSlotOfAll(keysOf(batch), slot -> batch(index, now, slot, batch));
+        }
+        if (command instanceof RangeCommand.Delete range) {
+            meter.wrote(range.slot());
+            return new Count(system.removeRange(range.slot(), KeyRanges.accessible(range.keys())));
         }
         if (command instanceof Command.EvictExpired evict) {
             return evict(now, evict.keys());

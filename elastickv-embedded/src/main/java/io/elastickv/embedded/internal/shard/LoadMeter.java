@@ -117,6 +117,11 @@ public final class LoadMeter {
         }
     }
 
+    /** Records a write that has no single key, such as a range delete. Called on the apply thread. */
+    void wrote(int slot) {
+        counters.ownWrite(slot, 1);
+    }
+
     /** Like {@link #wrote(int, byte[])}, but for several keys. */
     void wrote(int slot, List<byte[]> keys) {
         counters.ownWrite(slot, keys.size());

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.raft.StateMachine;
 import io.elastickv.embedded.internal.storage.CaptureBound;
@@ -464,9 +465,23 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * @throws RuntimeException if the store is closed or the replica has failed
      */
     public QueryResult query(Query query, long readTimeMillis) {
+        if (query instanceof RangeQuery range) {
+            return queryRange(range, readTimeMillis);
+        }
         return read(present -> query instanceof SlotQuery onSlot
                 ? SlotQueries.answer(present, onSlot, appliedIndex() + present.versionOffset, readTimeMillis)
                 : present.queries.execute(query, readTimeMillis, true));
+    }
+
+    private QueryResult queryRange(RangeQuery query, long readTimeMillis) {
+        while (true) {
+            AppliedState before = state;
+            QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
+            // A replaced state can share its store with the new state, but does not see the new state's locks.
+            if (before == state || !(query instanceof RangeQuery.InSlot)) {
+                return result;
+            }
+        }
     }
 
     /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */

@@ -5,10 +5,12 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.LimitHistory;
+import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.system.Intent;
+import io.elastickv.embedded.internal.system.KeyRanges;
 import io.elastickv.embedded.internal.system.SystemState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,8 @@ final class SystemExecutor {
             return wrongShard;
         } else if (command instanceof LeaseCommand lease) {
             return system.leases.execute(lease);
+        } else if (command instanceof RangeCommand range) {
+            return onRange(range);
         } else if (command instanceof TransactionCommand.Prepare prepare) {
             return prepare(prepare);
         } else if (command instanceof TransactionCommand.Commit commit) {
@@ -68,6 +72,16 @@ final class SystemExecutor {
             system.feeds.watch((WatchCommand) command);
         }
         return DONE;
+    }
+
+    private CommandResult onRange(RangeCommand command) {
+        long now = system.entries.now();
+        Blocker blocker = system.intents.blocker(command.slot(), KeyRanges.accessible(command.keys()), true, now);
+        if (command instanceof RangeCommand.Reserve reserve) {
+            system.reservations.update(reserve, blocker, now);
+            return blocker != null && reserve.active() ? new CommandResult.Blocked(blocker) : DONE;
+        }
+        return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 
     private CommandResult prepare(TransactionCommand.Prepare prepare) {

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.LimitHistory;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -195,6 +197,27 @@ public final class Feeds {
         KeyChange change = new KeyChange(ChangePosition.of(entries.version(), slot, ordinal++), kind, key, value);
         note(ofKeys.isEmpty() ? null : ofKeys.get(new ByteKey(key)), slot, change);
         ofPrefixes.forEachOf(key, feed -> note(feed, slot, change));
+    }
+
+    /** Returns the histories of the watches that select a key in a range of one slot, in a deterministic order. */
+    List<History> historiesOf(int slot, KeyInterval keys) {
+        return feeds.values().stream()
+                .flatMap(feed -> Stream.ofNullable(feed.at(slot)))
+                .filter(history -> KeyRanges.selected(history.keys).overlaps(keys))
+                .toList();
+    }
+
+    /** Notes a change of the present command for one watch only. */
+    void changed(History history, int slot, KeyChange.Kind kind, byte[] key, byte[] value) {
+        pending.add(new Pending(
+                history, new KeyChange(ChangePosition.of(entries.version(), slot, ordinal++), kind, key, value)));
+    }
+
+    /** Resets one watch, because the present command changes too many of the watched keys to record each change. */
+    void restart(History history) {
+        bytes -= history.bytes;
+        history.restartAt(ChangePosition.after(entries.version()));
+        waiters.wake(history.watch);
     }
 
     private void note(@Nullable Feed feed, int slot, KeyChange change) {

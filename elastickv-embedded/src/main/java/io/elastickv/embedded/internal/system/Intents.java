@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.Collection;
@@ -13,8 +14,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +29,9 @@ public final class Intents {
     private final SystemEntries entries;
     private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
 
-    /** The lists are replaced, never changed. */
-    private final Map<ByteKey, List<KeyLock>> locks = new ConcurrentHashMap<>();
+    /** The locks in key order. The lists are replaced, never changed. */
+    private final NavigableMap<ByteKey, List<KeyLock>> locks =
+            new ConcurrentSkipListMap<>(Comparator.comparing(key -> key.bytes, KeyInterval.order(false)));
 
     public Intents(SystemEntries entries) {
         this.entries = entries;
@@ -115,6 +118,23 @@ public final class Intents {
         return locks.isEmpty()
                 ? null
                 : oldest(keys.stream().flatMap(key -> Stream.ofNullable(blocker(key, changes, nowMillis))));
+    }
+
+    /**
+     * Returns the oldest transaction that has locked a key in a range of one slot, or null if there is none. The locked
+     * key need not exist yet.
+     *
+     * @param changes whether the caller wants to change the keys, in which case read locks block the caller too
+     */
+    public @Nullable Blocker blocker(int slot, KeyInterval keys, boolean changes, long nowMillis) {
+        return locks.isEmpty()
+                ? null
+                : oldest(locks.tailMap(new ByteKey(keys.from()), true).entrySet().stream()
+                        .takeWhile(held -> keys.contains(held.getKey().bytes))
+                        .flatMap(held -> held.getValue().stream())
+                        .filter(lock -> (changes || lock.exclusive)
+                                && lock.intent.prepared().slot() == slot)
+                        .map(lock -> lock.intent.asBlocker(nowMillis)));
     }
 
     /**

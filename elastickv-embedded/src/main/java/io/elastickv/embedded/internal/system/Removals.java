@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.system;
 
+import io.elastickv.embedded.internal.common.KeyInterval;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -12,7 +15,13 @@ import java.util.Map;
  */
 public final class Removals {
     private static final int REMEMBERED = 2_048;
+    private static final int REMEMBERED_RANGES = 64;
     private static final long NOT_KEPT = -1;
+
+    private record RemovedRange(KeyInterval keys, long version) {}
+
+    /** The latest range deletes, the oldest first. */
+    private final Deque<RemovedRange> ranges = new ArrayDeque<>();
 
     /** By the hash of the key, the oldest first. */
     private final Map<Integer, Long> versions = new LinkedHashMap<>();
@@ -29,14 +38,26 @@ public final class Removals {
         versions.put(hash, version);
         if (versions.size() > REMEMBERED) {
             Iterator<Long> oldest = versions.values().iterator();
-            floor = oldest.next();
+            floor = Math.max(floor, oldest.next());
             oldest.remove();
+        }
+    }
+
+    /** Records that any key of a range may have been removed. */
+    void removedRange(KeyInterval keys, long version) {
+        if (floor == NOT_KEPT) {
+            return;
+        }
+        ranges.add(new RemovedRange(keys, version));
+        if (ranges.size() > REMEMBERED_RANGES) {
+            floor = Math.max(floor, ranges.remove().version);
         }
     }
 
     /** Any key may have been removed. */
     void forget() {
         versions.clear();
+        ranges.clear();
         floor = NOT_KEPT;
     }
 
@@ -44,6 +65,12 @@ public final class Removals {
         if (floor == NOT_KEPT) {
             floor = presentVersion;
         }
-        return versions.getOrDefault(Arrays.hashCode(key), floor);
+        long since = Math.max(floor, versions.getOrDefault(Arrays.hashCode(key), floor));
+        for (RemovedRange range : ranges) {
+            if (range.keys.contains(key)) {
+                since = Math.max(since, range.version);
+            }
+        }
+        return since;
     }
 }

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
@@ -18,6 +19,7 @@ public final class SystemState {
     public final SystemEntries entries;
     public final Waiters waiters = new Waiters();
     public final Removals removals = new Removals();
+    public final RangeReservations reservations = new RangeReservations();
     public final Feeds feeds;
     public final Intents intents;
     public final Decisions decisions;
@@ -85,6 +87,15 @@ public final class SystemState {
 
     private boolean hadExpired(long expiresAtMillis) {
         return expiresAtMillis != ShardStore.ABSENT && Timed.isExpired(expiresAtMillis, entries.now());
+    }
+
+    /**
+     * Atomically removes a range of keys from one slot. Must be called outside a batch.
+     *
+     * @return the number of removed keys that had not expired
+     */
+    public long removeRange(int slot, KeyInterval keys) {
+        return new RangeRemoval(this, store, slot, keys).run();
     }
 
     /** Removes all of the callers' entries; locks stay. */

@@ -90,6 +90,7 @@ final class Samples {
         commands.add(new Command.AtomicBatch(List.of(), List.of()));
         commands.add(new Command.Clear());
         commands.add(new Command.ClearAround(16383));
+        commands.addAll(rangeCommands());
         commands.add(new Command.OpenSession("node-ä"));
         commands.add(new Command.EvictExpired(List.of(b("a"), b("bb"))));
         commands.add(new OwnershipCommand.SplitShard(3, 4, 8192, 300, 1, b("who")));
@@ -169,7 +170,11 @@ final class Samples {
                 new SlotQuery.Entries(1, b(""), 9, b("p"), SlotQuery.Entries.Detail.KEYS),
                 new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(RANGE), true),
                 new SlotQuery.Observe(1, List.of(b("k")), true, false),
-                new SlotQuery.Turn(1, b("l"), -5));
+                new SlotQuery.Turn(1, b("l"), -5),
+                rangeQueries().get(0),
+                rangeQueries().get(1),
+                rangeQueries().get(2),
+                rangeQueries().get(3));
     }
 
     static List<QueryResult> queryResults() {
@@ -195,7 +200,29 @@ final class Samples {
                                 List.of(new KeyChange(RANGE.position(), KeyChange.Kind.EXPIRE, b("k"), b(""))),
                                 RANGE))),
                 new SlotAnswer.Observed(9, List.of(new SlotAnswer.Observed.Seen(null, 8))),
-                new SlotAnswer.Turn(-1, true, "n"));
+                new SlotAnswer.Turn(-1, true, "n"),
+                rangePage());
+    }
+
+    static List<Command> rangeCommands() {
+        KeyBounds keys = new KeyBounds(b("a"), b("b"));
+        return List.of(new RangeCommand.Delete(5, keys), new RangeCommand.Reserve(5, keys, 7, true));
+    }
+
+    static List<Query> rangeQueries() {
+        KeyBounds keys = new KeyBounds(b("a"), b("b"));
+        return List.of(
+                new RangeQuery.Page(5, keys, true, 20, 9),
+                new RangeQuery.Count(5, keys, 9),
+                new RangeQuery.MapPage(5, 6, keys, false, 20, 100, true),
+                new RangeQuery.MapCount(5, 6, keys));
+    }
+
+    static RangePage rangePage() {
+        return new RangePage(
+                List.of(new RangePage.Item(b("a"), new StoredValue(b("v"), 7, 0)), new RangePage.Item(b("b"), null)),
+                b("b"),
+                6);
     }
 
     static byte[] bytes(Random random, int max) {

@@ -1,0 +1,8 @@
+package io.elastickv.embedded;
+
+final class OffHeapRangesIT extends RangeContract {
+
+    OffHeapRangesIT() {
+        super(StorageEngine.OFF_HEAP);
+    }
+}
