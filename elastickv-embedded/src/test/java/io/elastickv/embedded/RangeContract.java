@@ -19,7 +19,6 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.OrderedCodecs;
 import io.elastickv.api.PartitionedMap;
-import io.elastickv.api.PartitionedMap.Key;
 import io.elastickv.api.Watch;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,6 +81,10 @@ abstract class RangeContract {
         return through.map(name, OrderedCodecs.int64(), Codecs.utf8());
     }
 
+    private static <P, S> PartitionedMap.Key<P, S> key(P partitionKey, S sortKey) {
+        return new PartitionedMap.Key<>(partitionKey, sortKey);
+    }
+
     private static <K> void fill(DistributedMap<K, String> map, long from, long to, LongFunction<K> key) {
         map.putAll(LongStream.range(from, to).boxed().collect(Collectors.toMap(key::apply, i -> "v" + i)));
     }
@@ -105,7 +108,7 @@ abstract class RangeContract {
 
     @Test
     void aPartitionIsReadInEitherOrderFromAnyNode() {
-        fill(orders(node, "read"), -5, 2_500, i -> new Key<>("ann", i));
+        fill(orders(node, "read"), -5, 2_500, i -> key("ann", i));
         orders(node, "read").put("bob", 9_000L, "other");
         KeyRange<Long, String> ann = orders(client, "read").partition("ann");
 
@@ -133,8 +136,8 @@ abstract class RangeContract {
         List.of("", "%", "%25", "}", "%7D", "%257D", "{", "{}", "a", "a}", "a}b", "ab")
                 .forEach(text -> partitions.add(Bytes.utf8(text)));
         List<String> sortKeys = List.of("", "b", "{x}", "}");
-        Map<Key<Bytes, String>, Long> all = new HashMap<>();
-        partitions.forEach(partition -> sortKeys.forEach(sortKey -> all.put(new Key<>(partition, sortKey), 1L)));
+        Map<PartitionedMap.Key<Bytes, String>, Long> all = new HashMap<>();
+        partitions.forEach(partition -> sortKeys.forEach(sortKey -> all.put(key(partition, sortKey), 1L)));
         map.putAll(all);
 
         assertThat(keys(map.range())).containsExactlyInAnyOrderElementsOf(all.keySet());
@@ -142,7 +145,7 @@ abstract class RangeContract {
             assertThat(keys(map.partition(partition))).isEqualTo(sortKeys);
             assertThat(map.partition(partition).delete()).isEqualTo(sortKeys.size());
         }
-        assertThat(map.storeKey(new Key<>(Bytes.utf8("a}%"), "s")).toUtf8()).isEqualTo("ekv:map:odd:{a%7D%25}s");
+        assertThat(map.storeKey(key(Bytes.utf8("a}%"), "s")).toUtf8()).isEqualTo("ekv:map:odd:{a%7D%25}s");
     }
 
     @Test
@@ -152,7 +155,7 @@ abstract class RangeContract {
                 .hasMessageContaining("Use OrderedCodecs.int64()");
         assertThatThrownBy(() -> node.partitionedMap("text", Codecs.utf8(), Codecs.int64(), Codecs.utf8()))
                 .hasMessageContaining("Use OrderedCodecs.int64()");
-        assertThatThrownBy(() -> orders(node, "text").range().from(new Key<>("ann", 1L)))
+        assertThatThrownBy(() -> orders(node, "text").range().from(key("ann", 1L)))
                 .hasMessageContaining("partition(partitionKey)");
     }
 
@@ -223,8 +226,8 @@ abstract class RangeContract {
                         long id = next.getAndIncrement();
                         through.store().transact(tx -> {
                             List.of("ann", "bob").forEach(who -> {
-                                tx.put(map, new Key<>(who, 2 * id), "first half");
-                                tx.put(map, new Key<>(who, 2 * id + 1), "second half");
+                                tx.put(map, key(who, 2 * id), "first half");
+                                tx.put(map, key(who, 2 * id + 1), "second half");
                             });
                             return true;
                         });
@@ -236,7 +239,7 @@ abstract class RangeContract {
         try {
             await().atMost(PATIENCE).until(() -> next.get() > 50);
             CompletableFuture<Boolean> moves = inThread(() -> {
-                splitAt(map.storeKey(new Key<>("ann", 0L))).run();
+                splitAt(map.storeKey(key("ann", 0L))).run();
                 return true;
             });
             for (int round = 0; round < 5 || !moves.isDone(); round++) {
@@ -265,7 +268,7 @@ abstract class RangeContract {
         LongStream.range(0, 1_500)
                 .mapToObj(i -> map.withExpiry(Expiry.after(Duration.ofMillis(1 + i)))
                         .async()
-                        .put(new Key<>("ann", i), "v"))
+                        .put(key("ann", i), "v"))
                 .toList()
                 .forEach(CompletableFuture::join);
         List<Long> counts = new ArrayList<>();
@@ -282,16 +285,15 @@ abstract class RangeContract {
     @Test
     void watchesAndNearCachesLearnOfADelete() {
         PartitionedMap<String, Long, String> map = orders(client, "watched");
-        fill(map, 0, 1_200, i -> new Key<>("ann", i));
-        List<Change<Key<String, Long>, String>> changes = new CopyOnWriteArrayList<>();
+        fill(map, 0, 1_200, i -> key("ann", i));
+        List<Change<PartitionedMap.Key<String, Long>, String>> changes = new CopyOnWriteArrayList<>();
         Watch.Registration registration = map.watch().from(map.watch().now()).listen(changes::add);
         try (registration;
-                NearCache<Key<String, Long>, String> cache = map.cached(10)) {
+                NearCache<PartitionedMap.Key<String, Long>, String> cache = map.cached(10)) {
             for (long last : List.of(1L, 1_198L)) {
-                assertThat(cache.get(new Key<>("ann", last))).isPresent();
+                assertThat(cache.get(key("ann", last))).isPresent();
                 orders(node, "watched").partition("ann").to(last).delete();
-                await().atMost(PATIENCE)
-                        .until(() -> cache.get(new Key<>("ann", last)).isEmpty() && changes.size() >= 2);
+                await().atMost(PATIENCE).until(() -> cache.get(key("ann", last)).isEmpty() && changes.size() >= 2);
             }
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(changes)
@@ -309,11 +311,11 @@ abstract class RangeContract {
         map.put("ann", 1L, "old");
         AtomicBoolean first = new AtomicBoolean(true);
         node.store().transact(tx -> {
-            String read = tx.get(map, new Key<>("ann", 1L)).orElse("absent");
+            String read = tx.get(map, key("ann", 1L)).orElse("absent");
             if (first.getAndSet(false)) {
                 orders(client, "conflict").partition("ann").delete();
             }
-            tx.put(map, new Key<>("bob", 1L), read);
+            tx.put(map, key("bob", 1L), read);
             return true;
         });
         assertThat(map.get("bob", 1L)).contains("absent");
@@ -321,7 +323,7 @@ abstract class RangeContract {
 
     @Test
     void aDeleteSurvivesARestartOfAllNodes() {
-        fill(orders(node, "durable"), 0, 1_500, i -> new Key<>("ann", i));
+        fill(orders(node, "durable"), 0, 1_500, i -> key("ann", i));
         assertThat(orders(node, "durable")
                         .partition("ann")
                         .after(0L)

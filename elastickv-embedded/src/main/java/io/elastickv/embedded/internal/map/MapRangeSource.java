@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class MapRangeSource implements RangeSource {
 
-    private static final int DELETE_KEYS = 4_096;
+    private static final int DELETE_KEYS = 1_000;
     private static final int DELETE_BYTES = 1 << 20;
 
     @Override
