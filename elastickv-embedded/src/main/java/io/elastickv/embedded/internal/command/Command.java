@@ -508,6 +508,8 @@ public sealed interface Command extends Encodable {
             case 49 -> LimitHistory.read(in);
             case 50 -> RangeCommand.Delete.read(in);
             case 51 -> RangeCommand.Reserve.read(in);
+            case 52 -> OwnershipCommand.CopyPart.read(in);
+            case 53 -> new OwnershipCommand.DiscardCopy(CopyId.read(in));
             default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }

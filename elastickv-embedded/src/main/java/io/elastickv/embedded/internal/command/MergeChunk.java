@@ -52,6 +52,24 @@ public record MergeChunk(long logTimeMillis, long versionFloor, List<Entry> entr
             out.putVarint(id).putVarint(lastUseMillis).putVarint(floor);
             out.putVarint(results.size()).putEach(results, out::put);
         }
+
+        /** Reads a session that {@link #writeTo} has written. */
+        public static Session read(ByteReader in) {
+            long id = in.getVarint();
+            long lastUseMillis = in.getVarint();
+            long floor = in.getVarint();
+            List<Result> results = new ArrayList<>();
+            long least = floor;
+            for (int count = in.getCount(2); count > 0; count--) {
+                long sequence = in.getVarint();
+                if (sequence < least) {
+                    throw new MalformedMessageException("results of session " + id + " are out of order");
+                }
+                least = sequence + 1;
+                results.add(new Result(sequence, CommandResult.read(in)));
+            }
+            return new Session(id, lastUseMillis, floor, results);
+        }
     }
 
     public MergeChunk {
@@ -70,23 +88,6 @@ public record MergeChunk(long logTimeMillis, long versionFloor, List<Entry> entr
                 in.getVarint(),
                 in.getVarint(),
                 in.getList(in.getCount(4), () -> new Entry(Fields.key(in), StoredValue.read(in))),
-                in.getList(in.getCount(4), () -> readSession(in)));
-    }
-
-    private static Session readSession(ByteReader in) {
-        long id = in.getVarint();
-        long lastUseMillis = in.getVarint();
-        long floor = in.getVarint();
-        List<Result> results = new ArrayList<>();
-        long least = floor;
-        for (int count = in.getCount(2); count > 0; count--) {
-            long sequence = in.getVarint();
-            if (sequence < least) {
-                throw new MalformedMessageException("results of session " + id + " are out of order");
-            }
-            least = sequence + 1;
-            results.add(new Result(sequence, CommandResult.read(in)));
-        }
-        return new Session(id, lastUseMillis, floor, results);
+                in.getList(in.getCount(4), () -> Session.read(in)));
     }
 }

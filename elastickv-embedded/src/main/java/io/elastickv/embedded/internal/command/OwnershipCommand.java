@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.command;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.util.List;
+import java.util.function.ToIntFunction;
 
 /**
  * The commands that perform splits and merges by changing which slots a shard owns. Each change raises the shard's
@@ -194,6 +196,94 @@ public sealed interface OwnershipCommand extends Command.OnShard {
                     && slots.epoch == before.slots.epoch
                     && slots.first == before.slots.first
                     && slots.last == before.slots.last;
+        }
+    }
+
+    /**
+     * Carries one part of the slots that a merge copies to this shard (ADR 0041). The shard stores each part at once,
+     * but serves the slots only after the last part. The shard first removes the ranges, then removes the keys, and
+     * then stores the entries. Requires cluster version 3.
+     *
+     * <p>The part with the number 0 discards what an earlier attempt has copied. The possible results are those of
+     * {@link AbsorbSlots}. The result is also {@link CommandResult.WrongShard} if the preceding part is missing, or if
+     * a later attempt has started.
+     *
+     * @param number the position of the part in its attempt, starting at 0
+     * @param isLast whether this part completes the copy. The source shard must have applied {@link GiveSlots}
+     * @param removedRanges the intervals of keys that the source shard has removed during the copy
+     * @param removedKeys the single keys that the source shard has removed during the copy
+     * @param data entries and client sessions. Only the last part's log time and version floor are used
+     */
+    record CopyPart(
+            CopyId id,
+            int number,
+            boolean isLast,
+            List<RemovedRange> removedRanges,
+            List<byte[]> removedKeys,
+            MergeChunk data)
+            implements OwnershipCommand {
+
+        public CopyPart {
+            removedRanges = List.copyOf(removedRanges);
+            removedKeys = List.copyOf(removedKeys);
+        }
+
+        /**
+         * Checks that all ranges, keys and entries belong to the copied slots.
+         *
+         * @param slotOf returns the slot of a key
+         * @throws IllegalArgumentException if the part contains data of another slot
+         */
+        public void checkSlots(ToIntFunction<byte[]> slotOf) {
+            removedRanges.forEach(range -> checkSlot(id, range.slot()));
+            removedKeys.forEach(key -> checkSlot(id, slotOf.applyAsInt(key)));
+            data.entries().forEach(entry -> checkSlot(id, slotOf.applyAsInt(entry.key())));
+        }
+
+        private static void checkSlot(CopyId id, int slot) {
+            if (!id.contains(slot)) {
+                throw new IllegalArgumentException(
+                        "the copy of slots " + id.first() + " to " + id.last() + " contains data of slot " + slot);
+            }
+        }
+
+        @Override
+        public int type() {
+            return 52;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(id).putVarint(number).putBoolean(isLast);
+            out.putVarint(removedRanges.size()).putEach(removedRanges, out::put);
+            Fields.putKeys(out, removedKeys);
+            data.write(out);
+        }
+
+        static CopyPart read(ByteReader in) {
+            return new CopyPart(
+                    CopyId.read(in),
+                    in.getVarint(Integer.MAX_VALUE),
+                    in.getBoolean(),
+                    in.getList(in.getCount(3), () -> RemovedRange.read(in)),
+                    Fields.keys(in),
+                    MergeChunk.read(in));
+        }
+    }
+
+    /**
+     * Deletes the data that the {@link CopyPart} commands of an unfinished attempt have stored. The result is
+     * {@link CommandResult.Done}, even if the shard holds no data of that attempt. Requires cluster version 3.
+     */
+    record DiscardCopy(CopyId id) implements OwnershipCommand {
+        @Override
+        public int type() {
+            return 53;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(id);
         }
     }
 

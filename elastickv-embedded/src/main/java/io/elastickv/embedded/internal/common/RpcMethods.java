@@ -102,6 +102,9 @@ public final class RpcMethods {
     /** Sends a node's memory report to the placement driver. */
     public static final int MEMORY_REPORT = 28;
 
+    /** Asks the target shard of a merge whether its nodes have enough memory for a large merge chunk. */
+    public static final int MERGE_CHECK_MEMORY = 29;
+
     /** Opens a checkpoint for a snapshot transfer. */
     public static final int SNAPSHOT_OPEN = 32;
 

@@ -14,7 +14,7 @@ final class AppliedState {
 
     final long epoch;
     final SlotRanges owned;
-    final ShardStore store;
+    final TrackedStore store;
     final SessionTable sessions;
     /**
      * The amount that is added to a write's log index to get the write's version. Keys that came from another shard may
@@ -34,6 +34,8 @@ final class AppliedState {
      */
     ArrivingChunk arriving = ArrivingChunk.NOTHING;
 
+    private volatile @Nullable PartialCopy copy;
+
     /**
      * Creates a state.
      *
@@ -43,7 +45,7 @@ final class AppliedState {
     AppliedState(
             long epoch,
             SlotRanges owned,
-            ShardStore store,
+            ShardStore entries,
             SessionTable sessions,
             LoadMeter meter,
             long versionOffset,
@@ -51,7 +53,7 @@ final class AppliedState {
             @Nullable SystemState before) {
         this.epoch = epoch;
         this.owned = owned;
-        this.store = store;
+        this.store = TrackedStore.of(entries);
         this.sessions = sessions;
         this.versionOffset = versionOffset;
         this.given = given;
@@ -61,6 +63,22 @@ final class AppliedState {
         this.executor =
                 new SystemExecutor(epoch, owned, system, new CommandExecutor(epoch, owned, store, system, meter));
         this.queries = new QueryExecutor(epoch, owned, store, system, meter);
+    }
+
+    /** Returns the progress of a merge that is copying slots into the store, or null if there is no such merge. */
+    @Nullable
+    PartialCopy copy() {
+        return copy;
+    }
+
+    void setCopy(@Nullable PartialCopy progress) {
+        copy = progress;
+        store.limitClear(progress == null ? null : owned);
+    }
+
+    /** Returns the store that holds a slot which the shard owns or has given away. */
+    TrackedStore storeOf(int slot) {
+        return given != null && given.range().contains(slot) ? given.store() : store;
     }
 
     /** Captures the state as of the entry at {@code index}. See {@link ShardStateMachine#beginCapture()}. */
@@ -73,6 +91,7 @@ final class AppliedState {
                 sessions.capture(),
                 sessions.limitsOfLog(),
                 arriving,
+                copy,
                 versionOffset,
                 given == null ? null : given.slots(),
                 given == null ? null : given.store().beginCapture(bound));

@@ -1,86 +1,103 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a range of slots, in slot order, so that a merge can move them to another shard as one chunk.
- * May be called from any thread, and takes milliseconds.
+ * Iterates over the entries of a range of slots, ordered by slot and then by key, so that a merge can move them to
+ * another shard. System entries and expired entries are included. The slots may be modified during the iteration, which
+ * returns at least the entries that are not modified. Not thread-safe, and must not be used on an event loop.
  */
 final class ChunkReader {
 
-    private static final int KEYS_PER_READ = 256;
+    /** The number of keys that are listed at once. Even the longest keys then take only a few megabytes. */
+    private static final int KEYS_PER_PAGE = 64;
 
-    /**
-     * The maximum number of entries that a merge moves in one chunk. While the receiving shard inserts a chunk, all
-     * other shards on the same event loop must wait. Inserting this many entries into off-heap storage takes about 0.3
-     * s, almost regardless of their size.
-     */
-    private static final int MAX_ENTRIES = 150_000;
+    /** The approximate size of an encoded entry, excluding its key and value. */
+    private static final int ENTRY_OVERHEAD_BYTES = 8;
 
-    private ChunkReader() {}
+    private final ShardStore store;
+    private final int last;
+    private final Queue<byte[]> page = new ArrayDeque<>();
+    private int slot;
+    private KeyInterval unlisted = KeyInterval.ALL;
 
-    /** Returns the entries of the given slots, which must be read-only. */
+    ChunkReader(ShardStore store, int first, int last) {
+        this.store = store;
+        this.slot = first;
+        this.last = last;
+    }
+
+    /** Returns the next entry, or null at the end. */
+    MergeChunk.@Nullable Entry next() {
+        while (slot <= last) {
+            byte[] key = page.poll();
+            if (key == null) {
+                listPage();
+                continue;
+            }
+            StoredValue value = store.get(slot, key);
+            if (value != null) {
+                return new MergeChunk.Entry(key, value);
+            }
+        }
+        return null;
+    }
+
+    private void listPage() {
+        List<byte[]> keys = store.read(slot, reader -> reader.keys(unlisted, false, KEYS_PER_PAGE));
+        if (keys.isEmpty()) {
+            slot++;
+            unlisted = KeyInterval.ALL;
+        } else {
+            page.addAll(keys);
+            unlisted = unlisted.after(keys.get(keys.size() - 1));
+        }
+    }
+
+    /** Returns whether {@link #next} has reached the end. */
+    boolean isAtEnd() {
+        return slot > last;
+    }
+
+    /** Returns all entries of the given slots. */
     static List<MergeChunk.Entry> read(ShardStore store, int first, int last) {
         List<MergeChunk.Entry> entries = new ArrayList<>();
-        forEach(store, first, last, entry -> entries.add(entry));
+        ChunkReader reader = new ChunkReader(store, first, last);
+        for (MergeChunk.Entry entry = reader.next(); entry != null; entry = reader.next()) {
+            entries.add(entry);
+        }
         return entries;
     }
 
-    /**
-     * Determines how many slots, starting at {@code first}, a merge can move in one chunk. A chunk holds at most
-     * {@link #MAX_ENTRIES} entries and normally at most {@code bytes} bytes. A chunk that consists of the first slot
-     * alone may hold up to {@code mostBytes} bytes.
-     *
-     * @param last the last slot to consider
-     * @return the last slot that fits, or {@code first - 1} if not even the first slot fits
-     */
-    static int measure(ShardStore store, int first, int last, long bytes, long mostBytes) {
-        long[] sum = {0};
-        int[] slot = {first};
-        int[] fits = {last};
-        int[] count = {0};
-        forEach(store, first, last, entry -> {
-            int of = KeySlot.of(entry.key());
-            if (of != slot[0] && sum[0] > bytes) {
-                // The first slot alone exceeds the target size, so the chunk consists of only that slot.
-                fits[0] = slot[0];
-                return false;
-            }
-            slot[0] = of;
-            sum[0] += ByteWriter.sizeOf(entry);
-            boolean enough = sum[0] > (of == first ? mostBytes : bytes) || ++count[0] > MAX_ENTRIES;
-            if (enough) {
-                fits[0] = of - 1;
-            }
-            return !enough;
-        });
-        return fits[0];
+    /** Returns the approximate encoded size of the entries in a range of slots. Only the store's counters are read. */
+    static long bytes(ShardStore store, int first, int last) {
+        return store.dataBytes(first, last) + ENTRY_OVERHEAD_BYTES * store.countKeys(first, last);
     }
 
-    /** Passes entries to {@code visitor} until it returns false. */
-    private static void forEach(ShardStore store, int first, int last, Predicate<MergeChunk.Entry> visitor) {
-        int slot = first;
-        KeyInterval unread = KeyInterval.ALL;
-        while (slot <= last) {
-            KeyInterval interval = unread;
-            List<byte[]> keys = store.read(slot, reader -> reader.keys(interval, false, KEYS_PER_READ));
-            for (byte[] key : keys) {
-                StoredValue value = store.get(slot, key);
-                if (value != null && !visitor.test(new MergeChunk.Entry(key, value))) {
-                    return;
-                }
+    /**
+     * Returns the last slot of the longest range that starts at {@code first} and stays within the limits. Returns
+     * {@code first - 1} if the first slot alone exceeds a limit. Only the store's counters are read.
+     *
+     * @param last the last slot to consider
+     */
+    static int measure(ShardStore store, int first, int last, long maxBytes, long maxEntries) {
+        long bytes = 0;
+        long entries = 0;
+        for (int slot = first; slot <= last; slot++) {
+            bytes += bytes(store, slot, slot);
+            entries += store.countKeys(slot, slot);
+            if (bytes > maxBytes || entries > maxEntries) {
+                return slot - 1;
             }
-            boolean more = keys.size() == KEYS_PER_READ;
-            unread = more ? unread.after(keys.get(keys.size() - 1)) : KeyInterval.ALL;
-            slot += more ? 0 : 1;
         }
+        return last;
     }
 }

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.MergeChunk;
-import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.List;
@@ -15,7 +14,7 @@ import java.util.List;
  *     the handover
  * @param store a store that contains only these slots
  */
-record GivenChunk(GivenSlots slots, ShardStore store) {
+record GivenChunk(GivenSlots slots, TrackedStore store) {
 
     SlotRange range() {
         return new SlotRange(slots.slots().first(), slots.slots().last());

@@ -54,9 +54,10 @@ public final class LoadedState implements AutoCloseable {
                 remembered.sessions(),
                 meter,
                 manifest.versionOffset(),
-                slots == null || given == null ? null : new GivenChunk(slots, given),
+                slots == null || given == null ? null : new GivenChunk(slots, TrackedStore.of(given)),
                 null);
         state.arriving = remembered.arriving();
+        state.setCopy(remembered.copy());
         return state;
     }
 

@@ -1,13 +1,10 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
-import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.RestoreMarker;
-import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.Set;
@@ -27,6 +24,7 @@ final class OwnershipExecutor {
 
     private final ShardStateMachine machine;
     private final LoadMeter meter;
+    private final ChunkReceiver receiver;
     private SplitHost host;
     /** The child shards whose state can so far be recovered only from this shard's log. */
     private final Set<Integer> unsafeChildren = ConcurrentHashMap.newKeySet();
@@ -35,6 +33,7 @@ final class OwnershipExecutor {
         this.machine = machine;
         this.meter = meter;
         this.host = host;
+        this.receiver = new ChunkReceiver(machine, meter, () -> this.host.ownerChanged(machine));
     }
 
     /** Returns the callback that creates the child replica when the shard splits. */
@@ -75,10 +74,20 @@ final class OwnershipExecutor {
             return give(present, index, give);
         }
         if (command instanceof OwnershipCommand.AbsorbSlots absorb) {
-            return absorb(present, index, now, absorb);
+            return receiver.absorb(present, index, now, absorb);
         }
         if (command instanceof OwnershipCommand.AbsorbPart part) {
-            return absorb(present, index, now, part);
+            return receiver.absorb(present, index, now, part);
+        }
+        if (command instanceof OwnershipCommand.CopyPart part) {
+            return receiver.copy(present, index, now, part);
+        }
+        if (command instanceof OwnershipCommand.DiscardCopy discard) {
+            PartialCopy copy = present.copy();
+            if (copy != null && copy.id().equals(discard.id())) {
+                receiver.discardCopy(present);
+            }
+            return DONE;
         }
         if (command instanceof OwnershipCommand.DropSlots drop) {
             return drop(present, drop);
@@ -106,6 +115,7 @@ final class OwnershipExecutor {
                 || slot > owned.last()) {
             return new CommandResult.WrongShard(present.epoch);
         }
+        receiver.discardCopy(present);
         present.system.feeds.divideBefore(slot);
         long offset = present.versionOffset;
         // Publish the new slot ownership before the store is divided. A reader that finds that its slot has left the
@@ -150,6 +160,7 @@ final class OwnershipExecutor {
                 || give.last() > owned.last()) {
             return new CommandResult.WrongShard(present.epoch);
         }
+        receiver.discardCopy(present);
         present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
         // The slots that are handed over stay in the old store, and the slots that this shard keeps move to a new
@@ -174,82 +185,11 @@ final class OwnershipExecutor {
         return one.epoch() == other.epoch() && one.slots().equals(other.slots()) && one.to() == other.to();
     }
 
-    /**
-     * Checks a command that takes over slots from another shard. Returns null if the command should be applied, or the
-     * result to return if the command is a duplicate or is invalid.
-     */
-    private static @Nullable CommandResult resultIfSkipped(AppliedState present, OwnershipCommand.AbsorbSlots absorb) {
-        SlotRanges owned = present.owned;
-        if (present.epoch >= absorb.epoch() && owned.contains(absorb.first()) && owned.contains(absorb.last())) {
-            return DONE;
-        }
-        if (present.epoch >= absorb.epoch()
-                || present.given != null
-                || owned.ranges().size() != 1
-                || absorb.first() != owned.last() + 1) {
-            return new CommandResult.WrongShard(present.epoch);
-        }
-        return null;
-    }
-
-    private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbPart part) {
-        CommandResult answer = resultIfSkipped(present, part.slots());
-        if (answer != null) {
-            return answer;
-        }
-        ArrivingChunk arriving = present.arriving.with(part);
-        if (arriving == null) {
-            return new CommandResult.WrongShard(present.epoch);
-        }
-        if (part.isLast()) {
-            return absorb(present, index, now, arriving.whole());
-        }
-        present.arriving = arriving;
-        return DONE;
-    }
-
-    private CommandResult absorb(AppliedState present, long index, long now, OwnershipCommand.AbsorbSlots absorb) {
-        CommandResult answer = resultIfSkipped(present, absorb);
-        if (answer != null) {
-            return answer;
-        }
-        SlotRanges owned = present.owned;
-        MergeChunk piece = absorb.piece();
-        ShardStore wider = present.store.widen(absorb.last());
-        long offset = Math.max(present.versionOffset, piece.versionFloor() - index);
-        // Publish the store that has room for the incoming slots, but do not list those slots as owned yet. Readers
-        // must not access the incoming slots until all their entries are stored.
-        machine.replaceState(new AppliedState(
-                present.epoch, owned, wider, present.sessions, meter, present.versionOffset, null, present.system));
-        long time = Math.max(now, piece.logTimeMillis());
-        wider.advanceTime(time);
-        for (MergeChunk.Entry entry : piece.entries()) {
-            int slot = KeySlot.of(entry.key());
-            if (slot < absorb.first() || slot > absorb.last()) {
-                throw new IllegalStateException("shard " + machine.shardId() + ": found an entry of slot " + slot
-                        + " in the merge chunk for slots " + absorb.first() + " to " + absorb.last());
-            }
-            StoredValue value = entry.value();
-            wider.beginWrite(slot);
-            wider.put(slot, entry.key(), value.value(), value.version(), value.expiresAtMillis());
-            wider.endWrite(slot);
-        }
-        present.sessions.absorb(piece.sessions(), time);
-        SlotRanges all = owned.upTo(absorb.last());
-        meter.cover(all.first(), all.last());
-        AppliedState next =
-                new AppliedState(absorb.epoch(), all, wider, present.sessions, meter, offset, null, present.system);
-        next.system.entries.begin(index + offset, time);
-        next.system.feeds.joinHistories();
-        machine.replaceState(next);
-        host.ownerChanged(machine);
-        return DONE;
-    }
-
     private CommandResult raiseEpoch(AppliedState present, OwnershipCommand.RaiseEpoch raise) {
         if (raise.expectedEpoch() != present.epoch) {
             return new CommandResult.WrongShard(present.epoch);
         }
+        receiver.discardCopy(present);
         machine.replaceState(new AppliedState(
                 raise.epoch(),
                 present.owned,
@@ -284,6 +224,7 @@ final class OwnershipExecutor {
         AppliedState next = new AppliedState(
                 present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given, null);
         next.arriving = present.arriving;
+        next.setCopy(present.copy());
         next.system.entries.begin(index + offset, now);
         machine.replaceState(next);
         return next;

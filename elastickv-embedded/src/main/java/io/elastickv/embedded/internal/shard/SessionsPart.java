@@ -1,10 +1,14 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CopyId;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
@@ -30,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  *       The number of parts comes first, followed by each part's length and bytes.
  * </ul>
  *
+ * <p>Version 3 is written only while a merge is copying slots to this shard. It adds a third section with the progress
+ * of that copy (see {@link PartialCopy}): the length and bytes of the copy's ID, the number of applied parts, the log
+ * time of the latest part, and the number of received sessions, followed by each session's length and bytes.
+ *
  * <p>The sessions follow, least recently used first. One special session with the ID 0 stands for all closed sessions,
  * and only its time of last use is meaningful. Each session consists of:
  *
@@ -52,13 +60,16 @@ import org.jspecify.annotations.Nullable;
 final class SessionsPart implements CheckpointSource.Part {
 
     /** The contents of a sessions file. */
-    record Contents(SessionTable sessions, ArrivingChunk arriving) {}
+    record Contents(
+            SessionTable sessions,
+            ArrivingChunk arriving,
+            @Nullable PartialCopy copy) {}
 
-    /**
-     * The newest format version. In this version, the file starts with the session limits and with the data received so
-     * far in an unfinished shard merge. The sessions follow.
-     */
-    private static final int VERSION = 2;
+    /** The first format version that contains the session limits and the buffered parts of a merge chunk. */
+    private static final int LIMITS_VERSION = 2;
+
+    /** The newest format version, which contains the progress of a copy. */
+    static final int COPY_VERSION = 3;
 
     private static final int RESULTS_PER_STEP = 4096;
 
@@ -66,6 +77,7 @@ final class SessionsPart implements CheckpointSource.Part {
     private final SlotSpan slots;
     private final long index;
     private final @Nullable SessionLimits limits;
+    private final @Nullable PartialCopy copy;
     private final int version;
 
     private volatile ArrivingChunk arriving;
@@ -81,10 +93,13 @@ final class SessionsPart implements CheckpointSource.Part {
             long index,
             List<SessionStore.Captured> sessions,
             @Nullable SessionLimits limits,
-            ArrivingChunk arriving) {
+            ArrivingChunk arriving,
+            @Nullable PartialCopy copy) {
+        this.copy = copy;
         this.limits = limits;
         this.arriving = arriving;
-        this.version = limits == null && arriving.parts().isEmpty() ? 1 : VERSION;
+        int withoutCopy = limits == null && arriving.parts().isEmpty() ? 1 : LIMITS_VERSION;
+        this.version = copy == null ? withoutCopy : COPY_VERSION;
         this.owner = owner;
         this.slots = slots;
         this.index = index;
@@ -161,10 +176,38 @@ final class SessionsPart implements CheckpointSource.Part {
         }
         out.putVarint(parts.size());
         for (OwnershipCommand.AbsorbPart part : parts) {
-            byte[] encoded = CommandCodec.encode(Envelope.of(part));
-            out.putVarint(encoded.length);
-            out.putBytes(encoded, 0, encoded.length);
+            putBytes(CommandCodec.encode(Envelope.of(part)), out);
         }
+        if (copy != null) {
+            putBytes(ByteWriter.encode(copy.id()), out);
+            out.putVarint(copy.parts());
+            out.putVarint(copy.lastPartMillis());
+            out.putVarint(copy.sessions().size());
+            for (MergeChunk.Session session : copy.sessions()) {
+                putBytes(ByteWriter.encode(session), out);
+            }
+        }
+    }
+
+    private static void putBytes(byte[] bytes, CheckpointOutput out) throws IOException {
+        out.putVarint(bytes.length);
+        out.putBytes(bytes, 0, bytes.length);
+    }
+
+    private static PartialCopy readCopy(CheckpointInput in) throws IOException {
+        CopyId id = readRecord(in, CopyId::read);
+        int parts = (int) in.getNumber(Integer.MAX_VALUE);
+        long lastPartMillis = in.getNumber(Long.MAX_VALUE);
+        List<MergeChunk.Session> sessions = new ArrayList<>();
+        for (long count = in.getVarint(); count > 0; count--) {
+            sessions.add(readRecord(in, MergeChunk.Session::read));
+        }
+        return new PartialCopy(id, parts, lastPartMillis, sessions);
+    }
+
+    private static <T> T readRecord(CheckpointInput in, Function<ByteReader, T> fields) throws IOException {
+        byte[] encoded = in.getBytes(in.getLength(CommandLimits.MAX_COMMAND_BYTES));
+        return decode(in, bytes -> ByteReader.decode("the progress of a merge", bytes, fields), encoded);
     }
 
     private static ArrivingChunk readArriving(CheckpointInput in) throws IOException {
@@ -203,11 +246,9 @@ final class SessionsPart implements CheckpointSource.Part {
         out.putVarint(results.last - results.floor + 1);
         out.putVarint(found.size());
         for (Result result : found) {
-            byte[] encoded = ResultCodec.encode(result.result());
             out.putVarint(result.sequence() - results.floor);
             out.putVarint(result.payloadOrder());
-            out.putVarint(encoded.length);
-            out.putBytes(encoded, 0, encoded.length);
+            putBytes(ResultCodec.encode(result.result()), out);
         }
         return found.size();
     }
@@ -219,13 +260,14 @@ final class SessionsPart implements CheckpointSource.Part {
      * @param first the limits that apply if no log entry has set any
      */
     static Contents read(CheckpointInput in, int version, SessionLimits first) throws IOException {
-        if (version > VERSION) {
+        if (version > COPY_VERSION) {
             throw in.damaged("the sessions file has format version " + version
-                    + ", but the supported versions are 1 and " + VERSION);
+                    + ", but the supported versions are 1 to " + COPY_VERSION);
         }
-        boolean limited = version == VERSION && in.getNumber(1) == 1;
+        boolean limited = version >= LIMITS_VERSION && in.getNumber(1) == 1;
         SessionLimits limits = limited ? readLimits(in) : first;
-        ArrivingChunk arriving = version == VERSION ? readArriving(in) : ArrivingChunk.NOTHING;
+        ArrivingChunk arriving = version >= LIMITS_VERSION ? readArriving(in) : ArrivingChunk.NOTHING;
+        PartialCopy copy = version == COPY_VERSION ? readCopy(in) : null;
         SessionTable table = new SessionTable(limits, limited);
         while (in.hasMore()) {
             long id = in.getNumber(Long.MAX_VALUE);
@@ -252,7 +294,7 @@ final class SessionsPart implements CheckpointSource.Part {
             table.restore(new SessionStore.Captured(id, results));
         }
         table.restorePayloads();
-        return new Contents(table, arriving);
+        return new Contents(table, arriving, copy);
     }
 
     private static <T> T decode(CheckpointInput in, Function<byte[], T> codec, byte[] encoded) throws IOException {

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.MergeChunk;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
@@ -332,6 +333,11 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
+    /** Returns the current state. */
+    AppliedState state() {
+        return state;
+    }
+
     /** Replaces the current state. Must be called on the apply thread. */
     void replaceState(AppliedState next) {
         state.system.waiters.wakeAll();
@@ -425,19 +431,33 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Determines how many slots, starting at the shard's lowest slot, one step of a merge can move if the step is
-     * limited to about {@code bytes} bytes of data. May be called from any thread that is allowed to block.
-     *
-     * @param upTo the last slot to consider
-     * @param mostBytes the larger size limit that applies to a chunk that consists of the first slot alone
-     * @return the last slot that fits. If not even the first slot fits, the result is the number of the first slot
-     *     minus one. If the shard owns no slots, the result is -1.
+     * Returns the last slot of the longest range that starts at the shard's lowest slot and stays within the limits. If
+     * the lowest slot alone exceeds a limit, the result is that slot minus one. If the shard owns no slots, the result
+     * is -1. Reads only counters, and may be called from any thread.
      */
-    public int measure(int upTo, long bytes, long mostBytes) {
+    public int measure(long maxBytes, long maxEntries) {
         return read(present -> present.owned.isEmpty()
                 ? -1
                 : ChunkReader.measure(
-                        present.store, present.owned.first(), Math.min(upTo, present.owned.last()), bytes, mostBytes));
+                        present.store, present.owned.first(), present.owned.last(), maxBytes, maxEntries));
+    }
+
+    /**
+     * Returns the approximate number of bytes that a merge sends for slots that the shard owns or has given away. Must
+     * be called on the apply thread.
+     */
+    public long chunkBytes(int first, int last) {
+        return ChunkReader.bytes(state.storeOf(first), first, last);
+    }
+
+    /** Returns the progress of a merge that is copying slots to this shard, or null. May be called from any thread. */
+    public @Nullable PartialCopy partialCopy() {
+        return state.copy();
+    }
+
+    /** Returns false if the part would be rejected because a preceding part is missing or a later attempt has begun. */
+    public boolean accepts(OwnershipCommand.CopyPart part) {
+        return ChunkReceiver.accepts(state.copy(), part);
     }
 
     /** Returns the index of the last applied entry. May be called from any thread. */
@@ -507,7 +527,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * @param limit the maximum number of keys
      */
     public List<byte[]> collectExpired(long nowMillis, int limit) {
-        return read(present -> present.store.collectExpired(nowMillis, limit));
+        return read(present -> present.store.collectExpired(nowMillis, limit).stream()
+                // The store may also hold slots that a merge is still copying to this shard.
+                .filter(key -> present.owned.contains(KeySlot.of(key)))
+                .toList());
     }
 
     /** Returns the meter that measures this replica's load. May be called from any thread. */

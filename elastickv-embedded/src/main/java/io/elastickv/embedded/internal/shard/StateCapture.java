@@ -32,6 +32,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
      *
      * @param limits the session limits that a log entry has set, or null if none has
      * @param arriving the parts received so far of an incomplete data transfer in a merge
+     * @param copy the progress of a merge that is copying slots into the store, or null if there is no such merge
      * @param givenStore the view of the slots in {@code given}, which were handed to another shard, or null if there
      *     are no such slots
      */
@@ -43,6 +44,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
             List<SessionStore.Captured> sessions,
             @Nullable SessionLimits limits,
             ArrivingChunk arriving,
+            @Nullable PartialCopy copy,
             long versionOffset,
             @Nullable GivenSlots given,
             @Nullable StoreCapture givenStore) {
@@ -56,7 +58,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
                 .toList();
         this.store = store;
         SlotSpan span = owned.isEmpty() ? new SlotSpan(0, 0) : new SlotSpan(owned.first(), owned.last());
-        SessionsPart remembered = new SessionsPart(this, span, index, sessions, limits, arriving);
+        SessionsPart remembered = new SessionsPart(this, span, index, sessions, limits, arriving, copy);
         this.sessionsVersion = remembered.version();
         parts.add(remembered);
         if (givenStore != null) {

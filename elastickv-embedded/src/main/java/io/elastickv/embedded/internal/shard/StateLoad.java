@@ -49,9 +49,12 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
+        // If a merge was copying slots to the shard, the checkpoint also has entries above the owned slots. Only the
+        // sessions file says where those slots end, so the store is loaded too wide and is narrowed afterwards.
+        boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)
-                : like.newLoader(owned.first(), owned.last());
+                : like.newLoader(owned.first(), hasCopy ? KeySlot.COUNT - 1 : owned.last());
         StoreLoader away = given == null
                 ? null
                 : like.newLoader(given.slots().first(), given.slots().last());
@@ -96,7 +99,13 @@ public final class StateLoad implements AutoCloseable {
             throw new IllegalStateException("only " + loaded.get() + " of " + fileCount() + " files are loaded");
         }
         ShardStore away = given == null ? null : given.finish(manifest);
-        return new LoadedState(manifest, store.finish(manifest), away, contents);
+        ShardStore kept = store.finish(manifest);
+        PartialCopy copy = contents.copy();
+        if (copy != null && copy.id().last() < KeySlot.COUNT - 1) {
+            kept.beginCommand(manifest.index());
+            kept.split(copy.id().last() + 1).close();
+        }
+        return new LoadedState(manifest, kept, away, contents);
     }
 
     /** Frees the loaded data unless {@link #finish} was called. Must not run while a file is loading. Idempotent. */

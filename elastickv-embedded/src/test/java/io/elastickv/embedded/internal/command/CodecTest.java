@@ -183,6 +183,13 @@ class CodecTest {
                         + " 01 0b 06 02 02 02 0d 04 02 02",
                 new OwnershipCommand.AbsorbPart(
                         300, 2, true, new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, Samples.piece())));
+        assertCommand(
+                "01 0000000000000000 00 00 00 34 ac02 05 01 ff7f 07 02 01 02 01 0161 01 0162 02 00 00 01 0163"
+                        + " 07 ac02 01 016b 0176 09 00 01 0b 06 02 02 02 0d 04 02 02",
+                Samples.copyPart());
+        assertCommand(
+                "01 0000000000000000 00 00 00 35 ac02 05 01 ff7f 07",
+                new OwnershipCommand.DiscardCopy(Samples.copyPart().id()));
         assertCommand("01 0000000000000000 00 00 00 20 ff7f", new Command.ClearAround(16383));
     }
 

@@ -99,6 +99,8 @@ final class Samples {
         commands.add(new OwnershipCommand.AbsorbSlots(0, 1, 0, 0, new MergeChunk(0, 0, List.of(), List.of())));
         commands.add(new OwnershipCommand.AbsorbPart(
                 1L << 40, 0, false, new OwnershipCommand.AbsorbSlots(300, 5, 8192, 16383, piece())));
+        commands.add(copyPart());
+        commands.add(new OwnershipCommand.DiscardCopy(copyPart().id()));
         commands.add(new OwnershipCommand.DropSlots(5));
         commands.add(new OwnershipCommand.RaiseEpoch(3, 5));
         commands.add(new Command.LimitSessions(300, 1_000, 1, 0, 1L << 33));
@@ -107,6 +109,16 @@ final class Samples {
         Arrays.fill(longKey, (byte) 3);
         commands.add(new Command.Put(longKey, new byte[200_000], Precondition.ALWAYS, ExpiryChange.NEVER, false));
         return commands;
+    }
+
+    static OwnershipCommand.CopyPart copyPart() {
+        return new OwnershipCommand.CopyPart(
+                new CopyId(300, 5, 1, 16383, 7),
+                2,
+                true,
+                List.of(new RemovedRange(1, b("a"), b("b")), new RemovedRange(2, new byte[0], null)),
+                List.of(b("c")),
+                piece());
     }
 
     static MergeChunk piece() {

@@ -311,7 +311,7 @@ public final class NodeStack {
                 hosts,
                 changes,
                 host::background,
-                new SlotMoves.Sizes(pieceBytes, pieceBytes * 64L, 8 << 20, entryBytes),
+                new SlotMoves.Sizes(pieceBytes, pieceBytes * 2L, pieceBytes * 64L, 8 << 20, entryBytes),
                 version);
         handlers.put(RpcMethods.REMOVE_REPLICA, (from, payload, responder) -> {
             int shard = payload.getInt();

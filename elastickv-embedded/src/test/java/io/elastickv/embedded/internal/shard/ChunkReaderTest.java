@@ -46,40 +46,32 @@ class ChunkReaderTest {
         store.endWrite(slot);
     }
 
-    private int measure(int first, long bytes, long most) {
-        return ChunkReader.measure(store, first, KeySlot.COUNT - 1, bytes, most);
+    private int measure(int first, long maxBytes, long maxEntries) {
+        return ChunkReader.measure(store, first, KeySlot.COUNT - 1, maxBytes, maxEntries);
     }
 
     @Test
     void slotsAreTakenAsLongAsTheyFit() {
         List<Integer> slots = fill(10, 1000);
         assertThat(slots).hasSize(10);
-        assertThat(measure(0, 3 * 1020, 1 << 20)).isEqualTo(slots.get(3) - 1);
-        assertThat(measure(slots.get(4), 2 * 1020, 1 << 20)).isEqualTo(slots.get(6) - 1);
-        assertThat(measure(0, 1 << 20, 1 << 20)).isEqualTo(KeySlot.COUNT - 1);
+        assertThat(measure(0, 3 * 1020, 10)).isEqualTo(slots.get(3) - 1);
+        assertThat(measure(slots.get(4), 2 * 1020, 10)).isEqualTo(slots.get(6) - 1);
+        assertThat(measure(0, 1 << 20, 10)).isEqualTo(KeySlot.COUNT - 1);
     }
 
     @Test
-    void aSlotThatIsTooLargeIsAPieceByItselfOrNone() {
+    void theRangeEndsBeforeASlotThatIsTooLarge() {
         List<Integer> slots = fill(3, 5000);
         int first = slots.get(0);
-        assertThat(measure(first, 1000, 10_000)).isEqualTo(first);
-        assertThat(measure(first, 1000, 4_000)).isEqualTo(first - 1);
-        assertThat(measure(first + 1, 1000, 4_000))
-                .as("what comes before a large one")
-                .isEqualTo(slots.get(1) - 1);
+        assertThat(measure(first, 4_000, 10)).isEqualTo(first - 1);
+        assertThat(measure(first + 1, 4_000, 10)).isEqualTo(slots.get(1) - 1);
     }
 
     @Test
-    void aSlotWithTooManyEntriesIsNoPiece() {
-        int slot = KeySlot.of("{x}".getBytes(US_ASCII));
-        store.beginCommand(1);
-        for (int i = 0; i < 150_000; i++) {
-            put(slot, ("{x}" + i).getBytes(US_ASCII), new byte[0], 1, 0);
-        }
-        assertThat(measure(slot, 1, Long.MAX_VALUE)).isEqualTo(KeySlot.COUNT - 1);
-        put(slot, "{x}one more".getBytes(US_ASCII), new byte[0], 1, 0);
-        assertThat(measure(slot, 1, Long.MAX_VALUE)).isEqualTo(slot - 1);
+    void theRangeEndsBeforeASlotWithTooManyEntries() {
+        List<Integer> slots = fill(3, 1);
+        assertThat(measure(0, Long.MAX_VALUE, 3)).isEqualTo(KeySlot.COUNT - 1);
+        assertThat(measure(0, Long.MAX_VALUE, 2)).isEqualTo(slots.get(2) - 1);
     }
 
     @Test

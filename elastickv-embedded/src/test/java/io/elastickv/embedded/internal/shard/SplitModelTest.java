@@ -34,11 +34,14 @@ class SplitModelTest {
     @EnumSource(StorageEngine.class)
     void shardsDoAsTheirModelsDoHoweverTheySplit(StorageEngine engine) throws Exception {
         int seeds = Integer.getInteger("split.seeds", 15);
+        int copiedWhileServing = 0;
         for (long seed = 1; seed <= seeds; seed++) {
             try (SplitWorld world = new SplitWorld(seed, engine)) {
                 run(world, engine);
+                copiedWhileServing += world.copiedWhileServing;
             }
         }
+        assertThat(copiedWhileServing).isGreaterThanOrEqualTo(seeds);
     }
 
     private static void run(SplitWorld world, StorageEngine engine) throws Exception {

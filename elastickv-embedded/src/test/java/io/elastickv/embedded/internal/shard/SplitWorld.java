@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.ChunkParts;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CopyId;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
@@ -88,6 +89,13 @@ final class SplitWorld implements AutoCloseable {
     private record Given(
             OwnershipCommand.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
 
+    /** A copy of slots that has started while the right shard still serves them. */
+    private record Copying(Shard left, long leftEpoch, Shard right, long rightEpoch, ChunkCopy copy) {
+        boolean canContinue() {
+            return left.epoch == leftEpoch && right.epoch == rightEpoch && copy.isValid();
+        }
+    }
+
     /** The expected state of a shard. */
     static final class Shard {
 
@@ -131,7 +139,13 @@ final class SplitWorld implements AutoCloseable {
     /** The sequence number of each client session. A client uses one sequence for all shards. */
     private final Map<Long, Long> sequences = new HashMap<>();
 
+    private Copying copying;
+    private long attempts;
+
     int merged;
+    /** The number of merges whose copy started before the slots were given away. */
+    int copiedWhileServing;
+
     private long clock = 1_000;
 
     SplitWorld(long seed, StorageEngine engine) {
@@ -153,6 +167,9 @@ final class SplitWorld implements AutoCloseable {
 
     /** Applies the next entry to a random shard. */
     void applyNext() {
+        if (copying != null && copying.right().given == null && random.nextInt(3) == 0) {
+            copyNextPart();
+        }
         Shard shard = anyShard();
         clock += random.nextInt(4) == 0 ? random.nextInt(10) : 0;
         int what = random.nextInt(100);
@@ -359,6 +376,11 @@ final class SplitWorld implements AutoCloseable {
                 return;
             }
         }
+        if (copying != null && copying.canContinue()) {
+            give(copying.left(), copying.right(), copying.copy().id().last());
+            return;
+        }
+        copying = null;
         for (Shard right : shards.values()) {
             for (Shard left : shards.values()) {
                 if (!right.owned.isEmpty()
@@ -366,7 +388,7 @@ final class SplitWorld implements AutoCloseable {
                         && left.given == null
                         && left.owned.last() + 1 == right.owned.first()
                         && random.nextBoolean()) {
-                    give(left, right);
+                    beginMerge(left, right);
                     return;
                 }
             }
@@ -377,9 +399,59 @@ final class SplitWorld implements AutoCloseable {
         shard.model.apply(shard.version(), clock, new Command.EvictExpired(List.of()));
     }
 
-    private void give(Shard left, Shard right) {
+    private void beginMerge(Shard left, Shard right) {
         int first = right.owned.first();
         int last = random.nextBoolean() ? right.owned.last() : first + random.nextInt(right.owned.last() - first + 1);
+        if (random.nextInt(3) == 0) {
+            give(left, right, last);
+        } else {
+            ChunkCopy copy = newCopy(right, Math.max(left.epoch, right.epoch) + 1, first, last);
+            copying = new Copying(left, left.epoch, right, right.epoch, copy);
+        }
+    }
+
+    private ChunkCopy newCopy(Shard right, long epoch, int first, int last) {
+        return new ChunkCopy(
+                (random.nextBoolean() ? this.first : second).of(right),
+                new CopyId(right.id, epoch, first, last, ++attempts),
+                new ChunkCopy.Limits(1 + random.nextInt(2_000), 1 + random.nextInt(500), 1 << 20));
+    }
+
+    /** Sends the next part of the copy, or abandons the copy if a split or a clear has interrupted it. */
+    private void copyNextPart() {
+        Shard left = copying.left();
+        if (copying.canContinue()) {
+            send(left, copying.copy().next());
+            return;
+        }
+        if (random.nextBoolean()) {
+            send(left, new OwnershipCommand.DiscardCopy(copying.copy().id()));
+        }
+        copying.copy().close();
+        copying = null;
+    }
+
+    private void send(Shard left, Command command) {
+        for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
+            assertThat(apply(left, 0, 0, 0, command)).as("seed %d", seed).isEqualTo(new CommandResult.Done());
+            tick(left);
+        }
+    }
+
+    /** Sends all remaining parts of a copy except the last part, and returns the last part. */
+    private OwnershipCommand.CopyPart allButTheLastCopyPart(Shard left, ChunkCopy copy) {
+        try (copy) {
+            copy.finish();
+            OwnershipCommand.CopyPart part = copy.next();
+            for (; !part.isLast(); part = copy.next()) {
+                send(left, part);
+            }
+            return part;
+        }
+    }
+
+    private void give(Shard left, Shard right, int last) {
+        int first = right.owned.first();
         long epoch = Math.max(left.epoch, right.epoch) + 1;
         var give = new OwnershipCommand.GiveSlots(right.epoch, epoch, first, last, left.id);
         var stale = new OwnershipCommand.GiveSlots(right.epoch - 1, epoch, first, last, left.id);
@@ -409,9 +481,16 @@ final class SplitWorld implements AutoCloseable {
         MergeChunk piece =
                 from.of(right).readGiven(give.epoch(), from.of(right).sessions().get());
         Command absorb = absorbing(right, give, piece);
-        if (random.nextBoolean()) {
+        int how = random.nextInt(copying == null ? 3 : 12);
+        if (how == 1) {
             absorb = allButTheLastPart(left, right, give, piece);
+        } else if (how == 2) {
+            absorb = allButTheLastCopyPart(left, newCopy(right, give.epoch(), give.first(), give.last()));
+        } else if (how > 2) {
+            absorb = allButTheLastCopyPart(left, copying.copy());
+            copiedWhileServing++;
         }
+        copying = null;
         for (int times = 1 + random.nextInt(2); times > 0; times--) {
             assertThat(apply(left, 0, 0, 0, absorb)).as("seed %d", seed).isEqualTo(new CommandResult.Done());
             if (left.isTaking) {

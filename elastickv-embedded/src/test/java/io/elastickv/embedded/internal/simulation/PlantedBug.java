@@ -367,6 +367,14 @@ enum PlantedBug {
             } else if (envelope.command() instanceof OwnershipCommand.AbsorbPart part) {
                 other = new OwnershipCommand.AbsorbPart(
                         part.attempt(), part.number(), part.isLast(), other(part.slots()));
+            } else if (envelope.command() instanceof OwnershipCommand.CopyPart part) {
+                other = new OwnershipCommand.CopyPart(
+                        part.id(),
+                        part.number(),
+                        part.isLast(),
+                        part.removedRanges(),
+                        part.removedKeys(),
+                        taken(part.data()));
             } else {
                 return replica.machine.apply(index, payload);
             }

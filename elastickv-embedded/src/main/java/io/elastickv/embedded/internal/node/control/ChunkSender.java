@@ -7,12 +7,8 @@ import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a merge chunk from the source shard to the leader of the target shard. A merge chunk is the data of the slots
- * that one step of a shard merge moves. The chunk is sent as one log entry, or in several parts if it has grown too
- * large for one entry. Thread-safe.
+ * Sends a merge chunk from the source shard to the leader of the target shard, for as long as cluster version 3 is not
+ * active. A merge chunk is the data of the slots that one step of a shard merge moves. The chunk is read onto the heap,
+ * and is sent as one log entry, or in several parts if it has grown too large for one entry. From cluster version 3 on,
+ * {@link ChunkTransfer} is used instead. Thread-safe.
  */
 final class ChunkSender {
 
@@ -36,12 +33,6 @@ final class ChunkSender {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ChunkSender.class);
-
-    /**
-     * The timeout for a command sent to the target shard. The placement driver, which coordinates the merge, waits
-     * longer than this before it assumes that a step of the merge was not executed.
-     */
-    private static final long TAKE_IN_NANOS = 3_000_000_000L;
 
     /** The maximum size of the envelope around a command. */
     private static final int ENVELOPE_BYTES = 32;
@@ -104,9 +95,7 @@ final class ChunkSender {
                     request.first(),
                     request.last(),
                     bytes);
-            // The ID combines the Raft term with a counter. It is unique because a term has only one leader, and that
-            // leader increments the counter for each attempt to send the data.
-            long attempt = term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
+            long attempt = nextAttempt(term);
             List<Command> parts = parts(request, ChunkParts.of(piece, sizes.partBytes()), attempt);
             sendPart(request, host.loop(), parts, 0, 0, ended);
         } else {
@@ -114,6 +103,14 @@ final class ChunkSender {
                     + " bytes, which is too much to move before cluster version 2 is"
                     + " active; finish upgrading all nodes"));
         }
+    }
+
+    /**
+     * Returns the number of a new attempt to send a chunk. The number combines the Raft term with a counter. It is
+     * unique because a term has only one leader, and that leader increments the counter for each attempt.
+     */
+    long nextAttempt(long term) {
+        return term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
     }
 
     private static OwnershipCommand.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, MergeChunk piece) {
@@ -160,23 +157,11 @@ final class ChunkSender {
     /** Sends a command to the target's leader. Notifies {@code unanswered} if the leader does not respond. */
     private void send(
             OwnershipProtocol.Absorb request, byte[] command, Consumer<Answer> answered, Consumer<Answer> unanswered) {
-        byte[] message = ByteWriter.encode(out -> out.putInt(request.to()).putRaw(command));
-        calls.call(request.leader(), RpcMethods.MERGE_TAKE_IN, message, TAKE_IN_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer bytes) {
-                Answer taken;
-                try {
-                    taken = ReplicaProtocol.answer(bytes);
-                } catch (IllegalArgumentException e) {
-                    taken = Answer.later(
-                            "the answer of node " + request.leader() + " cannot be read: " + e.getMessage());
-                }
-                answered.accept(taken);
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                unanswered.accept(Answer.later("node " + request.leader() + " does not answer: " + failure));
+        new TargetShard(calls, request.to(), request.leader()).takeIn(command, answer -> {
+            if (answer.state() == Answer.State.NO_LEADER) {
+                unanswered.accept(Answer.later(answer.text()));
+            } else {
+                answered.accept(answer);
             }
         });
     }

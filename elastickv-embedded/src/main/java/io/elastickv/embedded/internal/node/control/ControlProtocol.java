@@ -10,6 +10,8 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.load.MemoryReport;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
@@ -98,7 +100,12 @@ public final class ControlProtocol {
             int shard = in.getInt();
             byte[] command = new byte[in.remaining()];
             in.get(command);
-            moves.takeIn(shard, command, replyTo(to));
+            moves.target().takeIn(shard, command, replyTo(to));
+        });
+        answer(RpcMethods.MERGE_CHECK_MEMORY, (from, in, to) -> {
+            int shard = in.getInt();
+            Footprint slots = ByteReader.decode("the size of a merge chunk", in, MemoryReport::readFootprint);
+            moves.target().checkMemory(shard, slots, replyTo(to));
         });
         answer(RpcMethods.MERGE_DROP, (from, in, to) -> moves.drop(in.getInt(), in.getLong(), replyTo(to)));
         answer(

@@ -106,7 +106,20 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             outcome.accept(Answer.DONE);
             return;
         }
-        Footprint footprint = footprints.peak(leader);
+        request(calls, node, shard, restores, footprints.peak(leader), outcome);
+    }
+
+    /**
+     * Asks a node to reserve the memory that its replica of a shard needs to grow to {@code footprint}. If the replica
+     * is already complete, the node only checks that the memory is free.
+     */
+    static void request(
+            ReplicaChanges.Calls calls,
+            String node,
+            int shard,
+            boolean restores,
+            Footprint footprint,
+            Consumer<Answer> outcome) {
         byte[] request = ByteWriter.encode(
                 out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
         calls.call(node, RpcMethods.RESERVE_MEMORY, request, TIMEOUT_NANOS, new RpcCallback() {

@@ -40,6 +40,13 @@ final class OwnershipChanges {
         this.shards = shards;
     }
 
+    /** Returns the node that leads a shard according to this node's replica, or null if that is not known here. */
+    @Nullable
+    String leaderOf(int shard) {
+        ShardHost host = shards.get(shard);
+        return host == null ? null : host.group().status().leader();
+    }
+
     /**
      * Reads a shard's slot ownership linearizably.
      *

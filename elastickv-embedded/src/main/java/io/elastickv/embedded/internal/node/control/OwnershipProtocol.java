@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * absorb      to the source shard's leader: shard i32 | target shard i32 | epoch i64 | first u16 | last u16
  *               | target's leader
  * take in     to the target shard's leader: shard i32 | the encoded command to propose
+ * check       to the target shard's leader: shard i32 | the size of the slots, as a footprint in a memory report
  * drop        shard i32 | epoch i64
  * remove      to any node: shard i32
  * fence       shard i32 | expected epoch i64 | epoch i64

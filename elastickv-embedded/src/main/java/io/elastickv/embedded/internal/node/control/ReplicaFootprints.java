@@ -35,6 +35,15 @@ final class ReplicaFootprints {
         return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
+    /** Returns the data of a range of slots that a replica owns. Must be called on the replica's event loop. */
+    static Footprint ofSlots(ShardHost host, int first, int last) {
+        ShardStore store = host.stateMachine().store();
+        Footprint whole = current(host);
+        long entries = store.countKeys(first, last);
+        double share = (double) entries / Math.max(1, whole.entries());
+        return new Footprint(entries, store.dataBytes(first, last), (long) (share * whole.indexBytes()));
+    }
+
     /**
      * Measures a replica's current size, and returns the most data that a new copy of the replica would hold while
      * catching up.

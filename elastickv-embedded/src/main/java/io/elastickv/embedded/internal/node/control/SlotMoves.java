@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
@@ -8,9 +7,12 @@ import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.shard.ChunkCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
@@ -22,14 +24,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps that merge two neighboring shards (ADR 0016). A merge moves slots from the shard with the higher
- * slot numbers (the source) to the shard with the lower ones (the target). Each step reads or changes one of the two
- * shards, and runs on that shard's leader. Every step is idempotent, so callers may retry. Thread-safe and
+ * Executes the steps that merge two neighboring shards (ADR 0016 and 0041). A merge moves slots from the shard with the
+ * higher slot numbers (the source) to the shard with the lower ones (the target). Each step reads or changes one of the
+ * two shards, and runs on that shard's leader. Every step is idempotent, so callers may retry. Thread-safe and
  * non-blocking.
  */
 public final class SlotMoves {
@@ -37,32 +38,47 @@ public final class SlotMoves {
     private static final Logger LOG = LoggerFactory.getLogger(SlotMoves.class);
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
+    /** The expected epoch of a command that only describes slots which were already given away. No shard has it. */
+    private static final long NO_EPOCH = -1;
+
+    static final String GIVEN = "the slots have been given away";
+
+    /**
+     * The maximum number of entries in a merge chunk before cluster version 3. The target shard then inserts a chunk
+     * with one command, which blocks its event loop for about 0.3 s at this size.
+     */
+    private static final int MAX_WHOLE_ENTRIES = 150_000;
+
     /**
      * The size limits of a merge. A merge moves slots in steps, and the data that one step moves is called a merge
      * chunk.
      *
-     * @param pieceBytes the preferred maximum size of a merge chunk. Requests for the chunk's slots wait while the
-     *     chunk is read, sent and applied. Other requests to the target shard wait while the chunk is applied. As
-     *     objects, the chunk's entries need about four times this size on both leaders and on their followers
-     * @param mostBytes the hard size limit of a merge chunk. It applies to a single slot that is larger than
-     *     {@code pieceBytes}, and to a chunk that grows between being measured and being moved
+     * @param pieceBytes the preferred amount of data in one log entry. Before cluster version 3, this is also the
+     *     preferred size of a chunk
+     * @param chunkBytes the preferred size of a chunk from cluster version 3 on
+     * @param mostBytes the maximum amount of data that may remain to be sent when the source shard stops serving a
+     *     chunk's slots. Before cluster version 3, the whole chunk remains, so a larger slot cannot be moved
      * @param sessionsBytes the maximum size of the results that client sessions keep for retries. These results are
      *     sent with every chunk
-     * @param commandBytes the maximum size of a log entry and of a message. A larger chunk is sent in parts
+     * @param commandBytes the maximum size of a log entry and of a message
      */
-    public record Sizes(long pieceBytes, long mostBytes, long sessionsBytes, int commandBytes) {
+    public record Sizes(long pieceBytes, long chunkBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * The default size limits of a merge. A merge can move a slot to another shard if the slot holds at most 64
-         * MiB. Moving that much takes about two seconds, during which the slot is unavailable. A heap smaller than 768
-         * MiB cannot spare that much memory for the move, so the limit is then a twelfth of the heap, but at least 16
-         * MiB.
+         * The default size limits of a merge. {@code mostBytes} is 64 MiB, which takes a few seconds to send. Cluster
+         * version 2 holds a whole chunk on the heap, so with a heap smaller than 768 MiB, {@code mostBytes} is a
+         * twelfth of the heap, but at least 16 MiB.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
+                4 << 20,
                 Math.max(16 << 20, Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 12)),
                 8 << 20,
                 CommandLimits.MAX_COMMAND_BYTES);
+
+        ChunkCopy.Limits copyLimits() {
+            return new ChunkCopy.Limits((int) Math.min(pieceBytes, partBytes()), partBytes(), mostBytes / 2);
+        }
 
         /**
          * Returns the size of one part of the data that a merge moves to another shard. The data is divided into parts
@@ -78,8 +94,11 @@ public final class SlotMoves {
     private final Executor readers;
     private final Sizes sizes;
     private final ClusterVersion version;
+    private final ReplicaChanges.Calls calls;
+    private final MergeTarget target;
+    private final ChunkTransfers transfers;
     private final ChunkSender sender;
-    /** The shards for which a merge chunk is being read or sent. */
+    /** The shards for which {@link #sender} is reading or sending a merge chunk. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
     /**
@@ -98,6 +117,14 @@ public final class SlotMoves {
         this.owners = owners;
         this.sender = new ChunkSender(calls, this::later, sizes, version);
         this.readers = readers;
+        this.calls = calls;
+        this.target = new MergeTarget(owners, calls, this::later);
+        this.transfers = new ChunkTransfers(new ChunkTransfer.Context(owners, this::later, sizes, sender::nextAttempt));
+    }
+
+    /** Returns the handler of the requests that are addressed to the target shard. */
+    MergeTarget target() {
+        return target;
     }
 
     /**
@@ -140,60 +167,70 @@ public final class SlotMoves {
             return Answer.refused("the shard's client sessions hold " + bytes
                     + " bytes of results for retries, which is too much to move");
         }
-        int last = machine.measure(KeySlot.COUNT, sizes.pieceBytes(), sizes.mostBytes());
-        return last < first
-                ? Answer.refused("slot " + first + " is too large to move: it has more than " + sizes.mostBytes()
-                        + " bytes, or too many entries")
-                : Answer.done(Integer.toString(last));
+        if (version.isAtLeast(ClusterVersion.THIRD)) {
+            // Every chunk carries all sessions. A chunk that is larger than the sessions keeps their share small.
+            long chunkBytes = Math.min(sizes.mostBytes(), Math.max(sizes.chunkBytes(), 2 * bytes));
+            return Answer.done(Integer.toString(Math.max(first, machine.measure(chunkBytes, Long.MAX_VALUE))));
+        }
+        if (machine.measure(sizes.mostBytes(), MAX_WHOLE_ENTRIES) < first) {
+            return tooLarge("slot " + first + " is too large to move: it has");
+        }
+        return Answer.done(Integer.toString(Math.max(first, machine.measure(sizes.pieceBytes(), MAX_WHOLE_ENTRIES))));
+    }
+
+    private Answer tooLarge(String subject) {
+        return Answer.refused(subject + " more than " + sizes.mostBytes()
+                + " bytes, or too many entries; finish upgrading all nodes to remove this limit");
     }
 
     /**
-     * Makes the source shard of a merge stop owning the requested slots, and then sends their data to the target shard.
-     * Does neither if the slots have grown too large to be moved in one step.
+     * Makes the source shard of a merge stop owning the requested slots, and sends their data to the target shard. From
+     * cluster version 3 on, most of the data is sent before the source shard stops owning the slots. With an earlier
+     * cluster version, the request is refused if the slots have grown too large to be moved in one step.
      *
-     * <p>The placement driver later requests the data transfer again by calling {@link #absorb}. This method starts the
-     * transfer without waiting for that call, because the slots are unavailable until their data arrives at the target
-     * shard.
+     * <p>The placement driver later requests the data transfer again by calling {@link #absorb}. This method completes
+     * the transfer without waiting for that call, because the slots are unavailable until their data has arrived at the
+     * target shard.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
-        int shard = request.shard();
-        owners.onLeader(
-                shard,
-                host -> {
-                    Ownership now = host.stateMachine().ownership();
-                    if (isGiven(now.given(), request.epoch(), request.first(), request.last(), request.to())) {
-                        answer.accept(Answer.done("the slots have already been given away"));
-                    } else if (now.epoch() != request.expectedEpoch()
-                            || now.given() != null
-                            || now.slots().isEmpty()
-                            || now.slots().first() != request.first()) {
-                        answer.accept(Answer.refused("the shard's epoch is " + now.epoch() + " (expected "
-                                + request.expectedEpoch() + "), and the shard owns slots " + now.slots()));
-                    } else {
-                        later(answer, () -> {
-                            long most = sizes.mostBytes();
-                            if (host.stateMachine().measure(request.last(), most, most) < request.last()) {
-                                answer.accept(
-                                        Answer.refused("the slots have become too large to move: they have more than "
-                                                + most + " bytes, or too many entries"));
-                                return;
-                            }
-                            Command give = new OwnershipCommand.GiveSlots(
-                                    request.expectedEpoch(),
-                                    request.epoch(),
-                                    request.first(),
-                                    request.last(),
-                                    request.to());
-                            host.loop()
-                                    .execute(() -> owners.propose(
-                                            host,
-                                            encoded(give),
-                                            sending(request, answer),
-                                            "the slots have been given away"));
-                        });
-                    }
-                },
-                () -> answer.accept(NOT_LEADER));
+        owners.onLeader(request.shard(), host -> give(host, request, answer), () -> answer.accept(NOT_LEADER));
+    }
+
+    private void give(ShardHost host, OwnershipProtocol.Give request, Consumer<Answer> answer) {
+        GiveSlots give =
+                new GiveSlots(request.expectedEpoch(), request.epoch(), request.first(), request.last(), request.to());
+        TargetShard to = new TargetShard(calls, request.to(), request.leader());
+        ShardStateMachine machine = host.stateMachine();
+        Ownership now = machine.ownership();
+        if (isGiven(now, give)) {
+            answer.accept(Answer.done("the slots have already been given away"));
+            return;
+        }
+        if (now.epoch() != give.expectedEpoch()
+                || now.given() != null
+                || now.slots().isEmpty()
+                || now.slots().first() != give.first()
+                || now.slots().last() < give.last()) {
+            answer.accept(Answer.refused("the shard's epoch is " + now.epoch() + " (expected " + give.expectedEpoch()
+                    + "), and the shard owns slots " + now.slots()));
+            return;
+        }
+        if (transfers.report(host, give, to, answer)) {
+            return;
+        }
+        boolean copies = version.isAtLeast(ClusterVersion.THIRD);
+        long bytes = machine.chunkBytes(give.first(), give.last());
+        if (!copies && machine.measure(sizes.mostBytes(), MAX_WHOLE_ENTRIES) < give.last()) {
+            answer.accept(tooLarge("the slots have become too large to move: they have"));
+        } else if (copies
+                && !to.leader().isEmpty()
+                && bytes > sizes.copyLimits().partBytes()) {
+            transfers.start(host, give, to, answer);
+        } else if (bytes > sizes.mostBytes()) {
+            answer.accept(Answer.later("the target shard has no known leader"));
+        } else {
+            owners.propose(host, encoded(give), sending(request, answer), GIVEN);
+        }
     }
 
     /**
@@ -224,11 +261,13 @@ public final class SlotMoves {
         return CommandCodec.encode(Envelope.of(command));
     }
 
-    private static boolean isGiven(@Nullable GivenSlots given, long epoch, int first, int last, int to) {
+    /** Returns whether the shard has applied {@code give} and still stores the slots' entries. */
+    static boolean isGiven(Ownership now, GiveSlots give) {
+        GivenSlots given = now.given();
         return given != null
-                && given.epoch() == epoch
-                && given.slots().equals(new SlotSpan(first, last))
-                && given.to() == to;
+                && given.epoch() == give.epoch()
+                && given.slots().equals(new SlotSpan(give.first(), give.last()))
+                && given.to() == give.to();
     }
 
     /**
@@ -236,78 +275,43 @@ public final class SlotMoves {
      * leader.
      */
     void absorb(OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
+        owners.onLeader(request.shard(), host -> absorb(host, request, answer), () -> answer.accept(NOT_LEADER));
+    }
+
+    private void absorb(ShardHost host, OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
+        GiveSlots give = new GiveSlots(NO_EPOCH, request.epoch(), request.first(), request.last(), request.to());
+        TargetShard to = new TargetShard(calls, request.to(), request.leader());
+        if (!isGiven(host.stateMachine().ownership(), give)) {
+            answer.accept(Answer.refused("the source shard has not given these slots away"));
+        } else if (!version.isAtLeast(ClusterVersion.THIRD)) {
+            sendWhole(host, request, answer);
+        } else if (!transfers.report(host, give, to, answer)) {
+            transfers.start(host, give, to, answer);
+        }
+    }
+
+    private void sendWhole(ShardHost host, OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
         int shard = request.shard();
-        owners.onLeader(
-                shard,
-                host -> {
-                    ShardStateMachine machine = host.stateMachine();
-                    if (!isGiven(
-                            machine.ownership().given(),
-                            request.epoch(),
-                            request.first(),
-                            request.last(),
-                            request.to())) {
-                        answer.accept(Answer.refused("the source shard has not given these slots away"));
-                        return;
-                    }
-                    if (!sending.add(shard)) {
-                        answer.accept(Answer.later("the slots are being moved"));
-                        return;
-                    }
-                    Consumer<Answer> ended = how -> {
-                        sending.remove(shard);
-                        answer.accept(how);
-                    };
-                    Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
-                    long term = host.group().status().term();
-                    later(ended, () -> sender.send(request, host, term, sessions.get(), ended));
-                },
-                () -> answer.accept(NOT_LEADER));
-    }
-
-    /**
-     * Proposes, on the target shard, a command that carries the slots that the source shard gave away.
-     *
-     * @param command the encoded command; this method takes ownership of the array
-     */
-    void takeIn(int shard, byte[] command, Consumer<Answer> answer) {
-        later(answer, () -> {
-            // Decode the whole command first, because a malformed command must never enter the log.
-            Command decoded = CommandCodec.decode(command).command();
-            OwnershipCommand.AbsorbSlots absorb = slotsOf(decoded);
-            String done = decoded instanceof OwnershipCommand.AbsorbPart part && !part.isLast()
-                    ? "a part of the merge chunk has arrived"
-                    : "the slots have been absorbed";
-            owners.onLeader(
-                    shard,
-                    host -> {
-                        Ownership now = host.stateMachine().ownership();
-                        if (now.epoch() >= absorb.epoch()
-                                && now.slots().contains(absorb.first())
-                                && now.slots().contains(absorb.last())) {
-                            answer.accept(Answer.done("the target shard already owns the slots"));
-                        } else if (now.epoch() >= absorb.epoch()
-                                || now.given() != null
-                                || now.slots().isEmpty()
-                                || now.slots().last() + 1 != absorb.first()) {
-                            answer.accept(Answer.later(
-                                    "shard " + shard + " has epoch " + now.epoch() + " and slots " + now.slots()));
-                        } else {
-                            owners.propose(host, command, answer, done);
-                        }
-                    },
-                    () -> answer.accept(Answer.later("the node that received the slots does not lead shard " + shard)));
-        });
-    }
-
-    private static OwnershipCommand.AbsorbSlots slotsOf(Command command) {
-        if (command instanceof OwnershipCommand.AbsorbSlots whole) {
-            return whole;
+        ShardStateMachine machine = host.stateMachine();
+        if (!version.isAtLeast(ClusterVersion.SECOND)
+                && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
+            // A node that has just started may not know the cluster version yet. The chunk may then be far too large
+            // to be read onto the heap.
+            answer.accept(Answer.later(
+                    "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
+            return;
         }
-        if (command instanceof OwnershipCommand.AbsorbPart part) {
-            return part.slots();
+        if (!sending.add(shard)) {
+            answer.accept(Answer.later("the slots are being moved"));
+            return;
         }
-        throw new IllegalArgumentException("expected a command that absorbs slots");
+        Consumer<Answer> ended = how -> {
+            sending.remove(shard);
+            answer.accept(how);
+        };
+        Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
+        long term = host.group().status().term();
+        later(ended, () -> sender.send(request, host, term, sessions.get(), ended));
     }
 
     /**

@@ -1,13 +1,16 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.SessionLimits;
 import java.util.Collection;
 import java.util.function.ToLongFunction;
@@ -22,6 +25,8 @@ import org.slf4j.LoggerFactory;
  * <p>The client sessions are part of a shard's replicated state, which changes only through log entries. This class
  * therefore proposes an entry that sets the limits on sessions and expires the idle sessions. It first does so as soon
  * as all members run a release that can apply this kind of entry, and again whenever sessions have become idle.
+ *
+ * <p>In the same way, this class deletes the entries that a merge has copied to a shard if the merge does not continue.
  */
 public final class SessionKeeper {
 
@@ -65,28 +70,37 @@ public final class SessionKeeper {
     }
 
     private void look(ShardHost host) {
-        if (host.stateMachine().wantsLimits(SessionLimits.DEFAULTS, clock.applyAsLong(host.group()))) {
-            byte[] envelope = CommandCodec.encode(Envelope.of(SessionLimits.DEFAULTS.command()));
-            host.endpoint().write(envelope, new Logged(host.group().groupId()));
+        long nowMillis = clock.applyAsLong(host.group());
+        if (host.stateMachine().wantsLimits(SessionLimits.DEFAULTS, nowMillis)) {
+            propose(host, SessionLimits.DEFAULTS.command());
+        }
+        PartialCopy copy = host.stateMachine().partialCopy();
+        if (copy != null && copy.isAbandoned(nowMillis)) {
+            propose(host, new OwnershipCommand.DiscardCopy(copy.id()));
         }
     }
 
+    private static void propose(ShardHost host, Command command) {
+        byte[] envelope = CommandCodec.encode(Envelope.of(command));
+        host.endpoint().write(envelope, new Logged(host.group().groupId(), command));
+    }
+
     /** Only logs the outcome. The next check repeats a proposal that has failed. */
-    private record Logged(int shard) implements ProposalCallback {
+    private record Logged(int shard, Command command) implements ProposalCallback {
 
         @Override
         public void applied(Object result) {
-            LOG.debug("{}: the session limits were applied and idle sessions have expired", GroupName.of(shard));
+            LOG.debug("{}: {} was applied", GroupName.of(shard), command);
         }
 
         @Override
         public void notProposed(Refusal reason, @Nullable String leaderHint) {
-            LOG.debug("{}: sessions are not limited yet: {}", GroupName.of(shard), reason);
+            LOG.debug("{}: {} was not proposed: {}", GroupName.of(shard), command, reason);
         }
 
         @Override
         public void unknown() {
-            LOG.debug("{}: sessions may not be limited yet", GroupName.of(shard));
+            LOG.debug("{}: {} may not have been applied", GroupName.of(shard), command);
         }
     }
 }

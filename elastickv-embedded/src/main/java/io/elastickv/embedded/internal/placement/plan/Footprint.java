@@ -22,7 +22,7 @@ public record Footprint(long entries, long dataBytes, long indexBytes) {
     }
 
     /** Returns the sum of the two footprints. */
-    Footprint plus(Footprint other) {
+    public Footprint plus(Footprint other) {
         return new Footprint(entries + other.entries, dataBytes + other.dataBytes, indexBytes + other.indexBytes);
     }
 

@@ -17,7 +17,8 @@ final class MemoryTracker {
 
     /**
      * A merge of two shards moves data in chunks. Every chunk is smaller than the node's heap limit divided by this
-     * number. The heap limit is the heap usage at which the node refuses writes.
+     * number. The heap limit is the heap usage at which the node refuses writes. A chunk that consists of one large
+     * slot is the exception. The merge checks the free memory for such a chunk.
      */
     private static final int CHUNK_DIVISOR = 8;
 

@@ -1,0 +1,312 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.embedded.internal.command.CopyId;
+import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
+import io.elastickv.embedded.internal.command.OwnershipCommand.DiscardCopy;
+import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.shard.ChunkCopy;
+import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
+import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves one merge chunk, which is a range of slots of any size, from this node's replica of the source shard to the
+ * target shard (ADR 0041). The transfer copies the slots while the source shard still serves them, then makes the
+ * source shard give the slots away, and finally sends what has changed in between. If the slots have already been given
+ * away, the transfer only copies them.
+ *
+ * <p>One part is in flight at a time, and a part is repeated until the target shard has applied it. The transfer
+ * therefore survives a change of the target shard's leader. It also continues if this node loses the leadership of the
+ * source shard, because a follower applies the same changes. All methods run on the source shard's event loop.
+ */
+final class ChunkTransfer {
+
+    /**
+     * What the transfers of one node share.
+     *
+     * @param attempts returns a new attempt number for the given Raft term
+     */
+    record Context(
+            OwnershipChanges owners, ChunkSender.Later later, SlotMoves.Sizes sizes, LongUnaryOperator attempts) {}
+
+    private static final long FIRST_RETRY_NANOS = 25_000_000L;
+    private static final long MAX_RETRY_NANOS = 400_000_000L;
+
+    /** The time without progress after which the transfer ends. The placement driver can then start a new transfer. */
+    private static final long STALLED_NANOS = 30_000_000_000L;
+
+    /** After all slots were read, the backlog of changes must shrink within this many parts. */
+    private static final int CATCH_UP_PARTS = 8;
+
+    /** The placement driver counts each new text as progress, but remembers only a limited number of texts. */
+    private static final int PROGRESS_STEPS = 1_000;
+
+    private record EncodedPart(byte[] command, boolean isLast) {}
+
+    private final Context context;
+    private final SlotMoves.Sizes sizes;
+    private final ShardHost host;
+    private final GiveSlots give;
+    private final long term;
+    private final long totalBytes;
+    private final Consumer<Answer> ended;
+
+    private TargetShard target;
+    private ChunkCopy copy;
+    /** The part that the target shard has not confirmed yet. */
+    private @Nullable EncodedPart unconfirmed;
+
+    private long sentBytes;
+    private long nextMemoryCheckBytes;
+    private long progressNanos;
+    private long retryNanos = FIRST_RETRY_NANOS;
+    private int catchUpParts;
+    private long earlierBacklogBytes = Long.MAX_VALUE;
+    private boolean readyToGive;
+    private boolean hasEnded;
+    private String problem = "";
+
+    /**
+     * Creates a transfer, which does nothing until {@link #step} is called.
+     *
+     * @param give the command that gives the slots away; it is proposed unless the shard has already applied it
+     * @param ended receives the outcome. A refusal means that the merge should be aborted
+     */
+    ChunkTransfer(Context context, ShardHost host, GiveSlots give, TargetShard target, Consumer<Answer> ended) {
+        this.context = context;
+        this.sizes = context.sizes();
+        this.host = host;
+        this.give = give;
+        this.target = target;
+        this.ended = ended;
+        this.term = host.group().status().term();
+        this.totalBytes = chunkBytes();
+        this.progressNanos = host.loop().nowNanos();
+        this.copy = newCopy();
+    }
+
+    private ChunkCopy newCopy() {
+        long attempt = context.attempts().applyAsLong(term);
+        CopyId id = new CopyId(host.group().groupId(), give.epoch(), give.first(), give.last(), attempt);
+        return new ChunkCopy(host.stateMachine(), id, sizes.copyLimits());
+    }
+
+    private long chunkBytes() {
+        return host.stateMachine().chunkBytes(give.first(), give.last());
+    }
+
+    /** Returns whether this transfer moves the slots of {@code other} from the given replica. */
+    boolean moves(ShardHost replica, GiveSlots other) {
+        return replica == host
+                && other.epoch() == give.epoch()
+                && other.first() == give.first()
+                && other.last() == give.last()
+                && other.to() == give.to();
+    }
+
+    /** Sends all further requests to another leader of the target shard. */
+    void sendTo(TargetShard newTarget) {
+        target = newTarget;
+    }
+
+    /** Describes the progress. The text changes only if the transfer has advanced or has a new problem. */
+    String progress() {
+        long unit = Math.max(1, totalBytes / PROGRESS_STEPS);
+        return "slots " + give.first() + " to " + give.last() + " are being copied (attempt "
+                + Long.toHexString(copy.id().attempt()) + "): " + sentBytes / unit * unit + " of about " + totalBytes
+                + " bytes have been sent" + (problem.isEmpty() ? "" : "; " + problem);
+    }
+
+    /** Decides what to do next, and starts to do it. */
+    void step() {
+        if (hasEnded) {
+            return;
+        }
+        try {
+            Ownership now = host.stateMachine().ownership();
+            if (host.loop().nowNanos() - progressNanos > STALLED_NANOS) {
+                end(Answer.later(problem));
+            } else if (SlotMoves.isGiven(now, give)) {
+                stepAfterGiving();
+            } else if (now.epoch() != give.expectedEpoch()) {
+                abandon(Answer.later("the source shard's epoch has changed to " + now.epoch()));
+            } else {
+                stepWhileServing();
+            }
+        } catch (RuntimeException e) {
+            // The replica has probably been closed. The exception must not stop the event loop of other replicas.
+            end(Answer.later("the slots cannot be copied: " + e.getMessage()));
+        }
+    }
+
+    private void restart() {
+        copy.close();
+        copy = newCopy();
+        unconfirmed = null;
+        sentBytes = 0;
+    }
+
+    private void stepWhileServing() {
+        if (!copy.isValid() && sentBytes == 0) {
+            // The changes have accumulated while the transfer was waiting for the target shard.
+            restart();
+        }
+        if (!copy.isValid()) {
+            giveIfSmall(chunkBytes());
+        } else if (unconfirmed != null) {
+            send(unconfirmed);
+        } else if (readyToGive) {
+            give();
+        } else if (totalBytes > sizes.mostBytes() && sentBytes >= nextMemoryCheckBytes) {
+            checkMemory();
+        } else if (!copy.hasReadAllSlots()) {
+            readPart();
+        } else {
+            catchUp();
+        }
+    }
+
+    /** Copies changed keys for as long as that makes the backlog smaller. */
+    private void catchUp() {
+        long backlogBytes = copy.backlogBytes();
+        boolean compares = catchUpParts++ % CATCH_UP_PARTS == 0;
+        if (backlogBytes <= sizes.copyLimits().partBytes() || (compares && backlogBytes >= earlierBacklogBytes)) {
+            giveIfSmall(backlogBytes);
+        } else {
+            earlierBacklogBytes = compares ? backlogBytes : earlierBacklogBytes;
+            readPart();
+        }
+    }
+
+    /** Gives the slots away, unless so much remains to be sent that they would be unavailable for a long time. */
+    private void giveIfSmall(long remainingBytes) {
+        // A backlog of one value of the maximum size is slightly larger than the smallest value of mostBytes.
+        if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
+            give();
+        } else {
+            abandon(Answer.refused("slots " + give.first() + " to " + give.last()
+                    + " change faster than they can be copied; merge the shards when there are fewer writes"));
+        }
+    }
+
+    private void give() {
+        readyToGive = true;
+        byte[] command = SlotMoves.encoded(give);
+        int shard = host.group().groupId();
+        String leader = context.owners().leaderOf(shard);
+        if (leader == null || host.group().status().role() == Role.LEADER) {
+            context.owners().propose(host, command, onLoop(this::continueAfter), SlotMoves.GIVEN);
+        } else {
+            // Even after a success, the transfer must wait until this replica has applied the command.
+            target.at(shard, leader).takeIn(command, onLoop(answer -> retry(answer.text())));
+        }
+    }
+
+    private void checkMemory() {
+        target.checkMemory(ReplicaFootprints.ofSlots(host, give.first(), give.last()), onLoop(answer -> {
+            if (answer.state() == Answer.State.REFUSED) {
+                abandon(answer);
+                return;
+            }
+            if (answer.isDone()) {
+                nextMemoryCheckBytes = sentBytes + sizes.mostBytes();
+            }
+            continueAfter(answer);
+        }));
+    }
+
+    private void stepAfterGiving() {
+        if (!copy.isValid()) {
+            restart();
+        }
+        copy.finish();
+        if (unconfirmed != null) {
+            send(unconfirmed);
+        } else {
+            readPart();
+        }
+    }
+
+    private void readPart() {
+        ChunkCopy source = copy;
+        context.later().run(onLoop(this::end), () -> {
+            CopyPart part = source.next();
+            EncodedPart encoded = new EncodedPart(SlotMoves.encoded(part), part.isLast());
+            host.loop().executeUnlessEnded(() -> {
+                unconfirmed = encoded;
+                step();
+            });
+        });
+    }
+
+    private void send(EncodedPart part) {
+        target.takeIn(part.command(), onLoop(answer -> {
+            if (answer.state() == Answer.State.REFUSED) {
+                end(Answer.later(answer.text()));
+            } else if ((answer.isDone() && part.isLast()) || answer.equals(MergeTarget.ALREADY_OWNED)) {
+                end(answer);
+            } else {
+                if (answer.isDone()) {
+                    unconfirmed = null;
+                    sentBytes += part.command().length;
+                }
+                continueAfter(answer);
+            }
+        }));
+    }
+
+    /** Takes the next step at once if a request has succeeded, and after a pause if the request must be repeated. */
+    private void continueAfter(Answer answer) {
+        if (answer.isDone()) {
+            problem = "";
+            progressNanos = host.loop().nowNanos();
+            retryNanos = FIRST_RETRY_NANOS;
+            step();
+        } else {
+            retry(answer.text());
+        }
+    }
+
+    private void retry(String why) {
+        problem = why;
+        // The placement driver tells only the source shard's current leader which node leads the target shard.
+        String leader = context.owners().leaderOf(target.shard());
+        if (leader != null) {
+            target = target.at(target.shard(), leader);
+        }
+        host.loop().tickAt(ignored -> step(), host.loop().nowNanos() + retryNanos);
+        retryNanos = Math.min(2 * retryNanos, MAX_RETRY_NANOS);
+    }
+
+    private Consumer<Answer> onLoop(Consumer<Answer> callback) {
+        return answer -> host.loop().executeUnlessEnded(() -> callback.accept(answer));
+    }
+
+    /**
+     * Ends the transfer and asks the target shard to delete what it has received. If that request is lost, the target
+     * shard deletes the data after a timeout.
+     */
+    private void abandon(Answer outcome) {
+        target.takeIn(SlotMoves.encoded(new DiscardCopy(copy.id())), ignored -> {});
+        end(outcome);
+    }
+
+    /** Ends the transfer with the given outcome, unless it has already ended. */
+    private void end(Answer outcome) {
+        if (!hasEnded) {
+            hasEnded = true;
+            unconfirmed = null;
+            copy.close();
+            ended.accept(outcome);
+        }
+    }
+
+    /** Ends the transfer soon. May be called from any thread. */
+    void cancel(Answer outcome) {
+        onLoop(this::end).accept(outcome);
+    }
+}

@@ -1,0 +1,173 @@
+package io.elastickv.embedded.internal.node.control;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.CopyId;
+import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbPart;
+import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbSlots;
+import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
+import io.elastickv.embedded.internal.command.OwnershipCommand.DiscardCopy;
+import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.shard.PartialCopy;
+import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the requests that the leader of a merge's target shard receives. Thread-safe and non-blocking. */
+final class MergeTarget {
+
+    /** The answer to any part of a chunk that the target shard has already taken over. */
+    static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
+
+    /** A copy with fewer parts is cheaper to repeat than to wait for. */
+    private static final int PROTECTED_PARTS = 8;
+
+    /** The time after a copy's latest part during which no other attempt may replace that copy. */
+    private static final long PROTECTED_MILLIS = 5_000;
+
+    private static final String PART_ARRIVED = "a part of the merge chunk has arrived";
+    private static final String ABSORBED = "the slots have been absorbed";
+
+    private final OwnershipChanges owners;
+    private final ReplicaChanges.Calls calls;
+    private final ChunkSender.Later later;
+
+    MergeTarget(OwnershipChanges owners, ReplicaChanges.Calls calls, ChunkSender.Later later) {
+        this.owners = owners;
+        this.calls = calls;
+        this.later = later;
+    }
+
+    /**
+     * Proposes a command that the source shard has sent. A {@link CopyPart} is refused if the target shard does not
+     * hold the preceding parts, in which case the source shard must start a new attempt.
+     *
+     * @param command the encoded command; this method takes ownership of the array
+     */
+    void takeIn(int shard, byte[] command, Consumer<Answer> answer) {
+        later.run(answer, () -> {
+            // Decode the whole command first, because a malformed command must never enter the log.
+            Command decoded = CommandCodec.decode(command).command();
+            if (decoded instanceof CopyPart part) {
+                part.checkSlots(KeySlot::of);
+                propose(shard, command, answer, host -> check(host, part), part.isLast() ? ABSORBED : PART_ARRIVED);
+            } else if (decoded instanceof AbsorbPart part) {
+                String done = part.isLast() ? ABSORBED : PART_ARRIVED;
+                propose(shard, command, answer, host -> check(host, part.slots()), done);
+            } else if (decoded instanceof AbsorbSlots slots) {
+                propose(shard, command, answer, host -> check(host, slots), ABSORBED);
+            } else if (decoded instanceof GiveSlots) {
+                // A former leader of the source shard has finished its copy, and this node leads the source shard.
+                propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
+            } else if (decoded instanceof DiscardCopy) {
+                propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
+            } else {
+                throw new IllegalArgumentException("expected a command that absorbs slots");
+            }
+        });
+    }
+
+    private interface Check {
+        /** Returns the answer to a command that need not or cannot be proposed, or null to propose the command. */
+        @Nullable
+        Answer on(ShardHost host);
+    }
+
+    private void propose(int shard, byte[] command, Consumer<Answer> answer, Check check, String done) {
+        onLeader(shard, answer, host -> {
+            Answer known = check.on(host);
+            if (known != null) {
+                answer.accept(known);
+            } else {
+                owners.propose(host, command, answer, done);
+            }
+        });
+    }
+
+    private static @Nullable Answer check(ShardHost host, CopyPart part) {
+        CopyId id = part.id();
+        Answer known = checkOwnership(host, id.epoch(), id.first(), id.last());
+        if (known != null) {
+            return known;
+        }
+        if (!host.stateMachine().accepts(part)) {
+            return Answer.refused("the target shard has discarded the slots that were copied so far");
+        }
+        PartialCopy copy = host.stateMachine().partialCopy();
+        if (copy == null) {
+            return null;
+        }
+        if (copy.id().equals(id)) {
+            return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
+        }
+        // A former leader of the source shard continues its copy. If every new leader replaced that copy, frequent
+        // elections would keep a large chunk from ever arriving.
+        long idleMillis = host.group().clockMillis() - copy.lastPartMillis();
+        return copy.id().epoch() == id.epoch()
+                        && copy.parts() >= PROTECTED_PARTS
+                        && Math.abs(idleMillis) < PROTECTED_MILLIS
+                ? Answer.later("an earlier attempt is still running and has sent " + copy.parts() + " parts")
+                : null;
+    }
+
+    private static @Nullable Answer check(ShardHost host, AbsorbSlots slots) {
+        return checkOwnership(host, slots.epoch(), slots.first(), slots.last());
+    }
+
+    private static @Nullable Answer checkOwnership(ShardHost host, long epoch, int first, int last) {
+        Ownership now = host.stateMachine().ownership();
+        SlotRanges owned = now.slots();
+        if (now.epoch() >= epoch && owned.contains(first) && owned.contains(last)) {
+            return ALREADY_OWNED;
+        }
+        if (now.epoch() >= epoch || now.given() != null || owned.isEmpty() || owned.last() + 1 != first) {
+            return Answer.later(
+                    "shard " + host.group().groupId() + " has epoch " + now.epoch() + " and slots " + owned);
+        }
+        return null;
+    }
+
+    /**
+     * Asks each node of the shard whether it has enough memory for the shard's slots plus the given slots. The answer
+     * is a refusal if a node has too little memory. A node that does not respond does not stop the merge.
+     */
+    void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {
+        onLeader(shard, answer, host -> {
+            SlotRanges owned = host.stateMachine().ownership().slots();
+            // Each node subtracts what its replica already holds, which includes the part that has been copied.
+            Footprint merged = owned.isEmpty()
+                    ? slots
+                    : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())
+                            .plus(slots);
+            List<String> nodes = ShardMembers.nodes(host.group().configuration());
+            AtomicInteger waiting = new AtomicInteger(nodes.size());
+            AtomicReference<Answer> result = new AtomicReference<>(Answer.DONE);
+            for (String node : nodes) {
+                MemoryReservations.request(calls, node, shard, false, merged, one -> {
+                    if (one.state() == Answer.State.REFUSED) {
+                        result.set(one);
+                    }
+                    if (waiting.decrementAndGet() == 0) {
+                        answer.accept(result.get());
+                    }
+                });
+            }
+        });
+    }
+
+    private void onLeader(int shard, Consumer<Answer> answer, Consumer<ShardHost> step) {
+        owners.onLeader(
+                shard,
+                step,
+                () -> answer.accept(Answer.later("the node that received the slots does not lead shard " + shard)));
+    }
+}

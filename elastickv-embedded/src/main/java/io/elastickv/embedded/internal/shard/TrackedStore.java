@@ -1,0 +1,296 @@
+package io.elastickv.embedded.internal.shard;
+
+import io.elastickv.embedded.internal.command.RemovedRange;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.CaptureBound;
+import io.elastickv.embedded.internal.storage.ScanResult;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotReader;
+import io.elastickv.embedded.internal.storage.StoreCapture;
+import io.elastickv.embedded.internal.storage.StoreLoader;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Wraps a shard's store to support the copying of slots in a merge (ADR 0041). On the source shard, the wrapper records
+ * which keys change during the copy. On the target shard, the wrapper protects the copied entries from {@link #clear}.
+ * Every write of the shard passes through the wrapper, so no command can bypass it.
+ */
+final class TrackedStore implements ShardStore {
+
+    private final ShardStore store;
+    private final AtomicReference<@Nullable ChangedKeys> tracked = new AtomicReference<>();
+
+    /** The receiver of the current batch's changes, or null if the batch's slot is not tracked. */
+    private @Nullable ChangedKeys batchChanges;
+    /** The changes of the current batch. They are reported after the batch, when readers can see them. */
+    private final List<Consumer<ChangedKeys>> batch = new ArrayList<>();
+
+    /** The slots that {@link #clear} empties, or null for all slots. */
+    private @Nullable SlotRanges clearable;
+
+    private TrackedStore(ShardStore store) {
+        this.store = store;
+    }
+
+    /** Wraps a store unless it is already wrapped. */
+    static TrackedStore of(ShardStore store) {
+        return store instanceof TrackedStore wrapped ? wrapped : new TrackedStore(store);
+    }
+
+    /** Reports all later changes to {@code changes} instead of to an earlier receiver. Call on the apply thread. */
+    void track(ChangedKeys changes) {
+        ChangedKeys before = tracked.getAndSet(changes);
+        if (before != null) {
+            before.drop();
+        }
+    }
+
+    /** Stops reporting to {@code changes}. May be called from any thread. */
+    void untrack(ChangedKeys changes) {
+        changes.drop();
+        tracked.compareAndSet(changes, null);
+    }
+
+    /** Limits {@link #clear} to some slots, or removes the limit if {@code slots} is null. */
+    void limitClear(@Nullable SlotRanges slots) {
+        clearable = slots;
+    }
+
+    @Override
+    public void beginWrite(int slot) {
+        store.beginWrite(slot);
+        ChangedKeys changes = tracked.get();
+        if (changes != null && changes.first() <= slot && slot <= changes.last()) {
+            batchChanges = changes;
+        }
+    }
+
+    @Override
+    public void endWrite(int slot) {
+        store.endWrite(slot);
+        ChangedKeys changes = batchChanges;
+        if (changes != null) {
+            batch.forEach(change -> change.accept(changes));
+            batch.clear();
+            batchChanges = null;
+        }
+    }
+
+    @Override
+    public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        store.put(slot, key, value, version, expiresAtMillis);
+        changed(key, value.length);
+    }
+
+    @Override
+    public void setExpiry(int slot, byte[] key, long expiresAtMillis) {
+        store.setExpiry(slot, key, expiresAtMillis);
+        EntryInfo entry = batchChanges == null ? null : store.describe(slot, key);
+        if (entry != null) {
+            changed(key, entry.valueLength());
+        }
+    }
+
+    @Override
+    public long remove(int slot, byte[] key) {
+        long old = store.remove(slot, key);
+        if (old != ABSENT) {
+            changed(key, 0);
+        }
+        return old;
+    }
+
+    private void changed(byte[] key, int valueLength) {
+        if (batchChanges != null) {
+            batch.add(changes -> changes.add(key, valueLength));
+        }
+    }
+
+    @Override
+    public void removeRange(int slot, KeyInterval interval) {
+        store.removeRange(slot, interval);
+        if (batchChanges != null) {
+            batch.add(changes -> changes.add(new RemovedRange(slot, interval.from(), interval.to())));
+        }
+    }
+
+    @Override
+    public void clear() {
+        SlotRanges slots = clearable;
+        if (slots == null) {
+            store.clear();
+        } else {
+            for (int slot = slots.first(); slot <= slots.last(); slot++) {
+                if (store.read(slot, reader -> reader.count(KeyInterval.ALL)) > 0) {
+                    store.beginWrite(slot);
+                    store.removeRange(slot, KeyInterval.ALL);
+                    store.endWrite(slot);
+                }
+            }
+        }
+        // Starting the copy again is cheaper than reporting every slot, because the slots are empty.
+        ChangedKeys changes = tracked.get();
+        if (changes != null) {
+            untrack(changes);
+        }
+    }
+
+    // ---- The remaining methods only delegate. ----
+
+    @Override
+    public void beginCommand(long index) {
+        store.beginCommand(index);
+    }
+
+    @Override
+    public void advanceTime(long millis) {
+        store.advanceTime(millis);
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+        store.fail(cause);
+    }
+
+    @Override
+    public ShardStore split(int slot) {
+        return store.split(slot);
+    }
+
+    @Override
+    public ShardStore widen(int newLast) {
+        return store.widen(newLast);
+    }
+
+    @Override
+    public ShardStore newEmpty(int first, int last) {
+        return store.newEmpty(first, last);
+    }
+
+    @Override
+    public StoreLoader newLoader(int first, int last) {
+        return store.newLoader(first, last);
+    }
+
+    @Override
+    public StoreCapture beginCapture(CaptureBound bound) {
+        return store.beginCapture(bound);
+    }
+
+    @Override
+    public boolean isCapturing() {
+        return store.isCapturing();
+    }
+
+    @Override
+    public void endCapture(String why) {
+        store.endCapture(why);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T read(int slot, Function<SlotReader, T> read) {
+        return store.read(slot, read);
+    }
+
+    @Override
+    public @Nullable StoredValue get(int slot, byte[] key) {
+        return store.get(slot, key);
+    }
+
+    @Override
+    public @Nullable EntryInfo describe(int slot, byte[] key) {
+        return store.describe(slot, key);
+    }
+
+    @Override
+    public boolean isInMemory(int slot, byte[] key) {
+        return store.isInMemory(slot, key);
+    }
+
+    @Override
+    public long logTimeMillis() {
+        return store.logTimeMillis();
+    }
+
+    @Override
+    public int nextSlot(int slot, byte[] prefix) {
+        return store.nextSlot(slot, prefix);
+    }
+
+    @Override
+    public void checkKept(int last) {
+        store.checkKept(last);
+    }
+
+    @Override
+    public ScanResult scan(long fromOrder, long endOrder, int limit) {
+        return store.scan(fromOrder, endOrder, limit);
+    }
+
+    @Override
+    public List<byte[]> collectExpired(long nowMillis, int limit) {
+        return store.collectExpired(nowMillis, limit);
+    }
+
+    @Override
+    public long size() {
+        return store.size();
+    }
+
+    @Override
+    public long countKeys(int first, int last) {
+        return store.countKeys(first, last);
+    }
+
+    @Override
+    public long countMap(byte[] mapPrefix, int first, int last, long nowMillis) {
+        return store.countMap(mapPrefix, first, last, nowMillis);
+    }
+
+    @Override
+    public long dataBytes(int first, int last) {
+        return store.dataBytes(first, last);
+    }
+
+    @Override
+    public long dataBytes() {
+        return store.dataBytes();
+    }
+
+    @Override
+    public long indexBytes() {
+        return store.indexBytes();
+    }
+
+    @Override
+    public long offHeapBytes() {
+        return store.offHeapBytes();
+    }
+
+    @Override
+    public boolean maintain() {
+        return store.maintain();
+    }
+
+    @Override
+    public boolean needsMaintenance() {
+        return store.needsMaintenance();
+    }
+
+    @Override
+    public void compact() {
+        store.compact();
+    }
+
+    @Override
+    public void close() {
+        store.close();
+    }
+}
