@@ -31,14 +31,14 @@ import picocli.CommandLine.TypeConversionException;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
-        subcommands = ElasticCommand.class,
+        subcommands = {ElasticCommand.class, StorageCommand.class, StorageLimitsCommand.class},
         description = "Benchmarks a cluster of three nodes in this process. By default, measures puts and gets "
                 + "at several levels of concurrency. To run a different benchmark, give one of --fill, "
                 + "--restart, --rejoin, --checkpoint, --idle, --tls, --services or --against.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
-    private static final int MAX_KEYS = 50_000_000;
+    static final int MAX_KEYS = 50_000_000;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -217,6 +217,8 @@ public final class BenchmarkMain implements Callable<Integer> {
                 .registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(LoadSpreading.class, choice(LoadSpreading.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
+                .registerConverter(StorageRow.class, choice(StorageRow.class))
+                .registerConverter(StorageLimitsRun.Scenario.class, choice(StorageLimitsRun.Scenario.class))
                 .registerConverter(ElasticCommand.Run.class, choice(ElasticCommand.Run.class))
                 .registerConverter(ThroughputRun.Kind.class, choice(ThroughputRun.Kind.class))
                 .registerConverter(ThroughputRun.Via.class, choice(ThroughputRun.Via.class));
@@ -323,6 +325,10 @@ public final class BenchmarkMain implements Callable<Integer> {
     }
 
     private void check(String option, int value, int least, int most) {
+        check(spec, option, value, least, most);
+    }
+
+    static void check(CommandSpec spec, String option, int value, int least, int most) {
         if (value < least || value > most) {
             throw new ParameterException(
                     spec.commandLine(), option + " " + value + ": must be within " + least + "-" + most);

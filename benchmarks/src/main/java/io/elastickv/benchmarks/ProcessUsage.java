@@ -1,11 +1,14 @@
 package io.elastickv.benchmarks;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import javax.management.JMException;
+import javax.management.ObjectName;
 
 /** Reports the CPU and memory usage of this process. */
 final class ProcessUsage {
@@ -28,6 +31,23 @@ final class ProcessUsage {
     /** Returns whether the whole heap is resident from the start. If so, any growth of resident memory is off-heap. */
     static boolean heapIsResident() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().contains("-XX:+AlwaysPreTouch");
+    }
+
+    /**
+     * Returns the native memory that earlier work has freed to the operating system. A later measurement would
+     * otherwise reuse that memory without growing. Does nothing if the JVM lacks the diagnostic command.
+     */
+    static void trimNativeHeap() {
+        try {
+            ManagementFactory.getPlatformMBeanServer()
+                    .invoke(
+                            new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                            "systemTrimNativeHeap",
+                            new Object[0],
+                            new String[0]);
+        } catch (JMException e) {
+            System.err.println("this JVM cannot trim its native heap, so the memory figures may be too low: " + e);
+        }
     }
 
     /**
@@ -54,6 +74,17 @@ final class ProcessUsage {
                     heap.getCommitted(),
                     status("VmRSS:"),
                     anonymous < 0 ? -1 : anonymous + Math.max(0, shared));
+        }
+
+        /** Returns the growth of the resident memory since an earlier measurement, or NaN if it is unknown. */
+        double residentGrowth(Memory earlier) {
+            return anonymous < 0 ? Double.NaN : anonymous - earlier.anonymous;
+        }
+
+        /** Returns the growth of the live heap, plus the growth of the resident memory for off-heap storage. */
+        double growth(Memory earlier, StorageEngine engine) {
+            double heap = (double) heapUsed - earlier.heapUsed;
+            return engine == StorageEngine.HEAP ? heap : heap + residentGrowth(earlier);
         }
 
         private static long status(String field) {

@@ -3,7 +3,7 @@ package io.elastickv.benchmarks;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
-import java.util.Locale;
+import java.util.HexFormat;
 
 /** Derives keys and values from an index, so that a benchmark can verify a value without storing a copy of it. */
 final class Workload {
@@ -11,13 +11,27 @@ final class Workload {
     /** The size of a key in bytes. */
     static final int KEY_BYTES = 16;
 
+    /** The prefix of every {@linkplain #partitionKey partition key}, which is a hash tag. */
+    static final Bytes PARTITION = Bytes.utf8("{p}");
+
     private Workload() {}
 
     /**
      * Returns the key for {@code index}. The key has {@link #KEY_BYTES} hexadecimal digits and differs for each index.
      */
     static Bytes key(long index) {
-        return Bytes.utf8(String.format(Locale.ROOT, "%016x", mix(index)));
+        return Bytes.utf8(HexFormat.of().toHexDigits(mix(index)));
+    }
+
+    /**
+     * Returns a key of {@link #KEY_BYTES} bytes in the partition {@link #PARTITION}. The key differs for each index
+     * that fits into an {@code int}.
+     */
+    static Bytes partitionKey(long index) {
+        HexFormat hex = HexFormat.of();
+        // Multiplication by an odd number is a permutation, so the first eight digits are unique.
+        return Bytes.utf8(
+                PARTITION.toUtf8() + hex.toHexDigits((int) index * 0x9e3779b9) + hex.toHexDigits(mix(index), 5));
     }
 
     /** Returns the keys for the indices from 0 to {@code count - 1}. */

@@ -1,12 +1,16 @@
 package io.elastickv.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,6 +67,48 @@ class BenchmarkIT {
             assertThat(run.run("of two builds", SETTINGS, SETTINGS.with(other), directory))
                     .isZero();
         }
+    }
+
+    @Test
+    void theStorageTableHasAFigureInEveryRowForBothEngines() {
+        List<String> rows = tableRows("storage --sizes 2000 --rounds 1 --sample-millis 20 --no-warmup");
+        assertThat(rows).hasSameSizeAs(StorageRow.values()).allMatch(row -> row.matches(".*( -?[\\d,.]+ \\|){2}"));
+    }
+
+    @Test
+    void theStorageTableDividesTheLastSizeByTheFirst() {
+        assertThat(tableRows("storage --sizes 1000,8000 --engines heap --rows checkpoint-size --rounds 1 --no-warmup"))
+                .singleElement()
+                .satisfies(row -> {
+                    String[] cells = row.split("\\|");
+                    assertThat(Double.parseDouble(cells[5]))
+                            .isCloseTo(Double.parseDouble(cells[4]) / Double.parseDouble(cells[3]), within(0.02));
+                });
+    }
+
+    @Test
+    void everyScenarioOfTheStorageLimitsReportsFigures() {
+        List<String> rows = tableRows("storage-limits --percent 1 --settle 0");
+        assertThat(rows).allMatch(row -> row.matches(".* -?[\\d,.]+ \\|"));
+        assertThat(String.join("\n", rows))
+                .contains("one slot of 4,700 keys", "after one overwrite", "Merging one slot", "Restart after");
+    }
+
+    /** Runs a command and returns the rows of its table without the header. */
+    private List<String> tableRows(String command) {
+        StringWriter out = new StringWriter();
+        String[] arguments = Stream.concat(Stream.of(command.split(" ")), Stream.of("--data", directory.toString()))
+                .toArray(String[]::new);
+        assertThat(BenchmarkMain.commandLine(new BenchmarkMain())
+                        .setOut(new PrintWriter(out))
+                        .execute(arguments))
+                .isZero();
+        assertThat(directory).isEmptyDirectory();
+        return out.toString()
+                .lines()
+                .filter(line -> line.startsWith("|"))
+                .skip(2)
+                .toList();
     }
 
     @Test

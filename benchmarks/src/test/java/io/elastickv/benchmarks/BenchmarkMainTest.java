@@ -23,6 +23,9 @@ class BenchmarkMainTest {
         "elastic hot-shard --spread-load never,'never' is not a valid choice",
         "elastic hot-shard --rate 0,--rate 0.0: must be positive",
         "elastic hot-shard --warm -1,--warm -1: must not be negative",
+        "storage --sizes 10,--sizes 10: must be within",
+        "storage --rows frob,'frob' is not a valid choice",
+        "storage-limits --percent 0,--percent 0: must be within",
     })
     void wrongOptionsAreNamed(String arguments, String message) {
         StringWriter err = new StringWriter();

@@ -1,0 +1,65 @@
+package io.elastickv.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Measures the CPU time that this process has used since the clock was created. The time includes garbage collection.
+ * On Linux it excludes the JIT compiler, whose fixed cost would make a short measurement look expensive.
+ */
+final class CpuClock {
+
+    private static final Path THREADS = Path.of("/proc/self/task");
+
+    /** The largest error of the process's CPU time, whose user and system parts both advance in steps of 10 ms. */
+    private static final long PROCESS_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private record ThreadTime(boolean compiler, long nanos) {}
+
+    private final Map<Path, ThreadTime> threadsAtStart = threadTimes();
+    private final long processAtStart = ProcessUsage.cpuNanos();
+
+    double elapsedMicros() {
+        long process = ProcessUsage.cpuNanos() - processAtStart;
+        if (threadsAtStart.isEmpty()) {
+            return process / 1e3;
+        }
+        long compilers = 0;
+        long others = 0;
+        for (Map.Entry<Path, ThreadTime> thread : threadTimes().entrySet()) {
+            ThreadTime start = threadsAtStart.get(thread.getKey());
+            long nanos = thread.getValue().nanos() - (start == null ? 0 : start.nanos());
+            if (thread.getValue().compiler()) {
+                compilers += nanos;
+            } else {
+                others += nanos;
+            }
+        }
+        // The sum over the threads is exact, but misses threads that have ended. The process's time includes them.
+        return Math.max(others, process - compilers - PROCESS_ERROR_NANOS) / 1e3;
+    }
+
+    /** Returns the CPU time of each running thread, or an empty map if the system does not report these times. */
+    private static Map<Path, ThreadTime> threadTimes() {
+        Map<Path, ThreadTime> times = new HashMap<>();
+        try (DirectoryStream<Path> threads = Files.newDirectoryStream(THREADS)) {
+            for (Path thread : threads) {
+                try {
+                    boolean compiler = Files.readString(thread.resolve("comm")).contains(" CompilerThre");
+                    String nanos = Files.readString(thread.resolve("schedstat")).split(" ")[0];
+                    times.put(thread, new ThreadTime(compiler, Long.parseLong(nanos)));
+                } catch (IOException e) {
+                    // The thread has ended, or the kernel keeps no scheduler statistics.
+                }
+            }
+        } catch (IOException e) {
+            // This system is not Linux.
+        }
+        return times;
+    }
+}

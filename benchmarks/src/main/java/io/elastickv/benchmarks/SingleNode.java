@@ -1,0 +1,155 @@
+package io.elastickv.benchmarks;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.raft.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** A cluster of one node in this process. The node never splits or merges shards on its own. */
+final class SingleNode implements AutoCloseable {
+
+    static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    /** The node looks for checkpoints that are due every 100 ms, so this is long enough for one to start. */
+    private static final long QUIET_MILLIS = 300;
+
+    private final Elastickv builder;
+    private final Path directory;
+    private ElastickvNode node;
+
+    private SingleNode(Elastickv builder, StorageEngine engine, Path directory) throws IOException {
+        this.builder = builder.name("n1")
+                .address("127.0.0.1", BenchmarkCluster.freePorts().get(0))
+                .dataDirectory(directory)
+                .storage(engine)
+                .requestTimeout(Duration.ofMinutes(1));
+        this.directory = directory;
+        this.node = builder.start();
+        node.awaitReady(TIMEOUT);
+        node.admin().setAutomation(Automation.OFF, TIMEOUT);
+    }
+
+    /** Starts a node with the default settings. */
+    static SingleNode start(StorageEngine engine, Path directory) throws IOException {
+        return new SingleNode(Elastickv.builder(), engine, directory);
+    }
+
+    /** Starts a node that writes no routine checkpoints, so that their cost is not added to other measurements. */
+    static SingleNode startWithoutRoutineCheckpoints(StorageEngine engine, Path directory) throws IOException {
+        return new SingleNode(Elastickv.builder().checkpoints(1L << 40, 1L << 40), engine, directory);
+    }
+
+    ElastickvNode node() {
+        return node;
+    }
+
+    KeyValueStore store() {
+        return node.store();
+    }
+
+    DistributedMap<Bytes, Bytes> map() {
+        return node.map("m", Codecs.bytes(), Codecs.bytes());
+    }
+
+    /** Closes the node. {@link #reopen} starts it again. */
+    @Override
+    public void close() {
+        node.close();
+    }
+
+    /** Starts the closed node, and returns the number of keys as soon as every shard has answered a read. */
+    long reopen() {
+        node = builder.start();
+        node.awaitReady(TIMEOUT);
+        return store().size();
+    }
+
+    /**
+     * Writes a checkpoint of every shard and returns their total size in bytes. The public API cannot request a
+     * checkpoint, so this method calls the replicas directly. Each checkpoint has its own thread, so that the pauses
+     * that throttle the writing overlap.
+     */
+    long checkpoint() {
+        List<CompletableFuture<Long>> sizes = new ArrayList<>();
+        for (ShardInfo shard : node.cluster().shards()) {
+            ShardHost host =
+                    Objects.requireNonNull(((EmbeddedNode) node).hosts().get(shard.id()));
+            CompletableFuture<Long> size = new CompletableFuture<>();
+            CheckpointCallback callback = new CheckpointCallback() {
+                @Override
+                public void saved(Snapshot snapshot) {
+                    size.complete(snapshot.bytes());
+                }
+
+                @Override
+                public void failed(Throwable cause) {
+                    size.completeExceptionally(cause);
+                }
+            };
+            host.loop().execute(() -> host.group().checkpoint(task -> new Thread(task).start(), callback));
+            sizes.add(size.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+        }
+        return sizes.stream().mapToLong(CompletableFuture::join).sum();
+    }
+
+    /** Waits until the node has finished the checkpoints that earlier operations have caused. */
+    void awaitCheckpoints() throws InterruptedException {
+        long written;
+        do {
+            await("the end of a checkpoint", () -> node.metrics().checkpointsRunning() == 0);
+            written = node.metrics().checkpointsWritten();
+            TimeUnit.MILLISECONDS.sleep(QUIET_MILLIS);
+        } while (node.metrics().checkpointsRunning() > 0 || node.metrics().checkpointsWritten() != written);
+    }
+
+    /** Returns the total size of the files in the node's data directory. */
+    long diskBytes() {
+        return sizeOf(directory.toFile());
+    }
+
+    /** Uses {@link File}, which tolerates files that the node deletes meanwhile. */
+    private static long sizeOf(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Arrays.stream(children).mapToLong(SingleNode::sizeOf).sum();
+    }
+
+    /** Polls a condition until it is true. Throws an exception that names {@code what} after {@link #TIMEOUT}. */
+    static void await(String what, BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IllegalStateException("timed out after " + TIMEOUT + " while waiting for " + what);
+            }
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+    }
+
+    /** Throws an exception if a count is wrong, so that a benchmark never reports the cost of a wrong result. */
+    static void expect(String what, long expected, long actual) {
+        if (actual != expected) {
+            throw new IllegalStateException(what + " is " + actual + ", but must be " + expected);
+        }
+    }
+}
