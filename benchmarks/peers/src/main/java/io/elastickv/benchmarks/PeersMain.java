@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
+        subcommands = IndexCommand.class,
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
