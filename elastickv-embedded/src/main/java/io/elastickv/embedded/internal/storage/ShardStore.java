@@ -143,8 +143,8 @@ public interface ShardStore extends AutoCloseable {
 
     /**
      * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. The result is beyond
-     * the store's last slot if there is none. Slots are skipped only if the prefix starts with the prefix of a map or
-     * of a kind of system key (see {@link ReservedKeys#groupLength}).
+     * the store's last slot if there is none. Slots that hold only other keys are skipped if the prefix starts with the
+     * prefix of a map or of a kind of system key (see {@link ReservedKeys#groupLength}).
      */
     int nextSlot(int slot, byte[] prefix);
 

@@ -46,10 +46,10 @@ final class BucketCapture implements CheckpointSource.Part {
         this.lastChange = lastChange;
         this.unread = new AtomicReferenceArray<>(span.last() - span.first() + 1);
         long sum = 0;
-        for (int i = 0; i < unread.length(); i++) {
-            Slot slot = table.get(span.first() + i);
+        for (int number = table.next(span.first()); number <= span.last(); number = table.next(number + 1)) {
+            Slot slot = table.get(number);
             if (slot != null && slot.size() > 0) {
-                unread.setPlain(i, new SlotCapture(this, slot));
+                unread.setPlain(number - span.first(), new SlotCapture(this, slot));
                 sum += slot.size();
             }
         }
@@ -106,12 +106,12 @@ final class BucketCapture implements CheckpointSource.Part {
             SlotCapture capture = unread.get(next);
             if (capture != null) {
                 bytes += capture.read(STEP_BYTES, entries);
+                if (!capture.isComplete()) {
+                    break;
+                }
+                unread.set(next, null);
             }
-            if (capture == null || capture.isComplete()) {
-                unread.set(next++, null);
-            } else {
-                break;
-            }
+            next++;
         }
         // Writers stop saving old versions when the snapshot fails, so the entries are valid only if it has not.
         owner.checkAlive();
@@ -128,7 +128,9 @@ final class BucketCapture implements CheckpointSource.Part {
     public void release() {
         released = true;
         for (int i = 0; i < unread.length(); i++) {
-            unread.set(i, null);
+            if (unread.get(i) != null) {
+                unread.set(i, null);
+            }
         }
         owner.hold(-heldBytes.getAndSet(0));
     }

@@ -19,6 +19,8 @@ final class KeyScan {
     /** A page ends early after it has skipped this many expired, dead or system keys. */
     private static final int MAX_SKIPPED_KEYS = 10_000;
 
+    private static final byte[] ANY_PREFIX = {};
+
     private final ShardStore store;
     private final int limit;
     private final List<byte[]> found = new ArrayList<>();
@@ -43,6 +45,7 @@ final class KeyScan {
                 return new ScanResult(found, position);
             }
         }
+        store.checkKept((int) ((endOrder - 1) >>> Integer.SIZE));
         return new ScanResult(found, endOrder);
     }
 
@@ -79,7 +82,7 @@ final class KeyScan {
         return entry != null && !Timed.isExpired(entry.expiresAtMillis(), nowMillis);
     }
 
-    private static long startOfNextSlot(long position) {
-        return ScanPosition.order((int) (position >>> Integer.SIZE) + 1, 0);
+    private long startOfNextSlot(long position) {
+        return ScanPosition.order(store.nextSlot((int) (position >>> Integer.SIZE) + 1, ANY_PREFIX), 0);
     }
 }

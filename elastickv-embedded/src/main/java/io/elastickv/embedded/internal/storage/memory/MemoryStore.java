@@ -331,7 +331,7 @@ public final class MemoryStore implements ShardStore {
     @Override
     public int nextSlot(int slot, byte[] prefix) {
         byte[] group = GroupCounts.prefixOf(prefix);
-        return group == null ? slot : table.groups.nextSlot(group, slot);
+        return group == null ? table.next(slot) : table.groups.nextSlot(group, slot);
     }
 
     @Override
@@ -400,7 +400,7 @@ public final class MemoryStore implements ShardStore {
         if (first == firstSlot && last == lastSlot && first < last) {
             sum = total.applyAsLong(table);
         } else {
-            for (int number = first; number <= last; number++) {
+            for (int number = table.next(first); number <= last; number = table.next(number + 1)) {
                 sum += read(number, reader -> reader instanceof Slot slot ? counter.applyAsLong(slot) : 0L);
             }
         }

@@ -27,6 +27,9 @@ final class SlotTable {
      */
     private final AtomicLongArray earliestExpiries;
 
+    /** One bit for each slot that has been set, so that a nearly empty table is searched quickly. */
+    private final AtomicLongArray created;
+
     private volatile boolean hadExpiries;
 
     SlotTable(int firstSlot, int lastSlot, AtomicLong logTimeMillis) {
@@ -34,6 +37,7 @@ final class SlotTable {
         this.logTimeMillis = logTimeMillis;
         this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
         this.earliestExpiries = new AtomicLongArray(slots.length());
+        this.created = new AtomicLongArray(slots.length() / Long.SIZE + 1);
         this.groups = new GroupCounts(firstSlot, lastSlot);
     }
 
@@ -44,17 +48,31 @@ final class SlotTable {
     }
 
     void set(int slot, @Nullable Slot contents) {
-        slots.set(slot - firstSlot, contents);
+        int index = slot - firstSlot;
+        created.accumulateAndGet(index / Long.SIZE, 1L << index, (before, bit) -> before | bit);
+        slots.set(index, contents);
     }
 
     /** Passes the existing slots from {@code first} to {@code last} to an action. */
     void forEach(int first, int last, Consumer<Slot> action) {
-        for (int number = first; number <= last; number++) {
+        for (int number = next(first); number <= last; number = next(number + 1)) {
             Slot slot = get(number);
             if (slot != null) {
                 action.accept(slot);
             }
         }
+    }
+
+    /** Returns the first slot, starting at {@code first}, that may exist, or {@link GroupCounts#NONE}. */
+    int next(int first) {
+        int index = first - firstSlot;
+        for (int word = index / Long.SIZE; word < created.length(); word++) {
+            long bits = created.get(word) & (word == index / Long.SIZE ? -1L << index : -1L);
+            if (bits != 0) {
+                return firstSlot + word * Long.SIZE + Long.numberOfTrailingZeros(bits);
+            }
+        }
+        return GroupCounts.NONE;
     }
 
     void setEarliestExpiry(int slot, long millis) {
