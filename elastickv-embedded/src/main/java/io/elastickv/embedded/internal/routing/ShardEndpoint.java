@@ -137,8 +137,9 @@ public final class ShardEndpoint {
         }
     }
 
-    private static boolean takesLong(Query query) {
-        return query instanceof Query.Scan
+    private boolean takesLong(Query query) {
+        return !stateMachine.isInMemory(query)
+                || query instanceof Query.Scan
                 || query instanceof SlotQuery.Entries
                 || (query instanceof RangeQuery
                         && !(query instanceof RangeQuery.Page page && page.limit() <= MANY_KEYS))

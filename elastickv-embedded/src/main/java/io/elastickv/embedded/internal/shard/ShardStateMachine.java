@@ -504,6 +504,21 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
+    /**
+     * Returns false if a query for individual keys would have to wait for a disk, and must therefore not run on an
+     * event loop. See {@link ShardStore#isInMemory}. May be called from any thread.
+     */
+    public boolean isInMemory(Query query) {
+        ShardStore store = state.store;
+        if (query instanceof Query.Get get) {
+            return store.isInMemory(get.key());
+        }
+        if (query instanceof Query.Describe describe) {
+            return store.isInMemory(describe.key());
+        }
+        return !(query instanceof Query.GetMany many) || many.keys().stream().allMatch(store::isInMemory);
+    }
+
     /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */
     public SystemState system() {
         return state.system;

@@ -134,7 +134,7 @@ public interface ShardStore extends AutoCloseable {
      * Returns whether a read of a key can be answered from memory. If not, the read is moved from the event loop to a
      * thread that may wait for a disk. A store that keeps all entries in memory need not override this method.
      */
-    default boolean isInMemory(int slot, byte[] key) {
+    default boolean isInMemory(byte[] key) {
         return true;
     }
 

@@ -45,6 +45,9 @@ public interface Bucket {
     /** Moves a few entries into a resized table. */
     void moveEntries();
 
+    /** Returns whether a thread is waiting for the bucket's lock. Background work then pauses. */
+    boolean hasWaiters();
+
     /** Returns the reserved off-heap memory in bytes. Only part of that memory may be resident. */
     long offHeapBytes();
 

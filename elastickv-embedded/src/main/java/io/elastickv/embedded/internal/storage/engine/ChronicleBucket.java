@@ -46,8 +46,9 @@ final class ChronicleBucket implements Bucket {
      */
     private record Header(EntryInfo info, long largeId) {}
 
-    private final Lock readLock;
-    private final Lock writeLock;
+    private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+    private final Lock readLock = lock.readLock();
+    private final Lock writeLock = lock.writeLock();
     private final StoredBytes.Account account = StoredBytes.OFF_HEAP.open();
     private final int pieceBytes;
     private final ChronicleTable entries;
@@ -57,9 +58,6 @@ final class ChronicleBucket implements Bucket {
     private volatile boolean resizing;
 
     ChronicleBucket(StorageOptions options, @Nullable CheckpointFile expected) {
-        ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
-        this.readLock = lock.readLock();
-        this.writeLock = lock.writeLock();
         this.pieceBytes = options.maxInlineValueBytes();
         this.entries = new ChronicleTable(
                 options,
@@ -181,6 +179,11 @@ final class ChronicleBucket implements Bucket {
         } finally {
             endWrite();
         }
+    }
+
+    @Override
+    public boolean hasWaiters() {
+        return lock.hasQueuedThreads();
     }
 
     @Override

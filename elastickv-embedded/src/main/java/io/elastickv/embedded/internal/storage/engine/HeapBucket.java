@@ -85,6 +85,11 @@ final class HeapBucket implements Bucket {
     }
 
     @Override
+    public boolean hasWaiters() {
+        return false;
+    }
+
+    @Override
     public long offHeapBytes() {
         return 0;
     }

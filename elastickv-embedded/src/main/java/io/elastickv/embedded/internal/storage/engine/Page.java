@@ -19,6 +19,11 @@ public abstract class Page {
         this.account = account;
     }
 
+    /** Returns an empty page on the heap that does not count as stored data and need not be freed. */
+    public static Page temporary() {
+        return new HeapPage(new StoredBytes.Account());
+    }
+
     /** Returns the number of bytes in the page. */
     public final int length() {
         return length;

@@ -5,9 +5,12 @@ import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +31,51 @@ final class GroupCounts {
     /** The approximate heap size of a group's hash map entry and object headers. */
     private static final int GROUP_OVERHEAD_BYTES = 176;
 
-    /** The records of one group, with one array element for each block. */
-    private record Group(AtomicLongArray occupiedSlots, AtomicLongArray counts) {}
+    /** Memory is allocated for this many blocks at a time, so that a map with few keys needs little of it. */
+    private static final int CHUNK_BLOCKS = 16;
+
+    private static final int CHUNK_BYTES = 32 + 2 * CHUNK_BLOCKS * Long.BYTES;
+
+    /** The records of one group. Each block has a bitmap of its slots that hold keys, followed by a key count. */
+    private final class Group {
+        private final AtomicReferenceArray<@Nullable AtomicLongArray> chunks =
+                new AtomicReferenceArray<>(blocks / CHUNK_BLOCKS + 1);
+
+        long occupiedSlots(int block) {
+            return get(block, 0);
+        }
+
+        long count(int block) {
+            return get(block, 1);
+        }
+
+        private long get(int block, int field) {
+            AtomicLongArray chunk = chunks.get((block - firstBlock) / CHUNK_BLOCKS);
+            return chunk == null ? 0 : chunk.get(2 * ((block - firstBlock) % CHUNK_BLOCKS) + field);
+        }
+
+        /** Adds to a block's count, and sets the bits of some slots (if the change is positive) or clears them. */
+        void change(int block, long slotBits, long change) {
+            AtomicLongArray chunk = chunk((block - firstBlock) / CHUNK_BLOCKS);
+            int at = 2 * ((block - firstBlock) % CHUNK_BLOCKS);
+            chunk.accumulateAndGet(at, slotBits, change > 0 ? (old, bits) -> old | bits : (old, bits) -> old & ~bits);
+            chunk.addAndGet(at + 1, change);
+        }
+
+        private AtomicLongArray chunk(int index) {
+            if (chunks.get(index) == null && chunks.compareAndSet(index, null, new AtomicLongArray(2 * CHUNK_BLOCKS))) {
+                account.add(CHUNK_BYTES);
+            }
+            return Objects.requireNonNull(chunks.get(index));
+        }
+
+        long chunkBytes() {
+            return CHUNK_BYTES
+                    * IntStream.range(0, chunks.length())
+                            .filter(index -> chunks.get(index) != null)
+                            .count();
+        }
+    }
 
     private final int firstBlock;
     private final int blocks;
@@ -56,11 +102,10 @@ final class GroupCounts {
         if (group == null) {
             group = groups.computeIfAbsent(prefix, same -> {
                 account.add(bytesOf(prefix));
-                return new Group(new AtomicLongArray(blocks), new AtomicLongArray(blocks));
+                return new Group();
             });
         }
-        group.occupiedSlots.accumulateAndGet(block - firstBlock, slotBits, (before, more) -> before | more);
-        group.counts.addAndGet(block - firstBlock, count);
+        group.change(block, slotBits, count);
     }
 
     /** Subtracts keys of one slot. {@code wereLast} says whether the slot has no further keys of the group. */
@@ -73,12 +118,10 @@ final class GroupCounts {
         if (group == null) {
             throw new IllegalStateException("a key was removed from a group that has no keys");
         }
-        group.occupiedSlots.accumulateAndGet(block - firstBlock, slotBits, (before, fewer) -> before & ~fewer);
-        if (group.counts.addAndGet(block - firstBlock, -count) == 0
-                && nextSlot(group, (block + 1) * BLOCK_SLOTS) == NONE
-                && nextSlot(group, firstBlock * BLOCK_SLOTS) == NONE) {
+        group.change(block, slotBits, -count);
+        if (group.count(block) == 0 && nextSlot(group, firstBlock * BLOCK_SLOTS) == NONE) {
             groups.remove(prefix);
-            account.add(-bytesOf(prefix));
+            account.add(-bytesOf(prefix) - group.chunkBytes());
         }
     }
 
@@ -90,12 +133,12 @@ final class GroupCounts {
     void moveTo(GroupCounts target, int firstSlot, ToLongBiFunction<byte[], Integer> counter) {
         groups.forEach((prefix, group) -> {
             for (int block = firstSlot / BLOCK_SLOTS; block < firstBlock + blocks; block++) {
-                long occupied = group.occupiedSlots.get(block - firstBlock);
+                long occupied = group.occupiedSlots(block);
                 long leaving = occupied & bitsFrom(firstSlot, block);
                 if (leaving == 0) {
                     continue;
                 }
-                long count = leaving == occupied ? group.counts.get(block - firstBlock) : 0;
+                long count = leaving == occupied ? group.count(block) : 0;
                 for (long bits = leaving; leaving != occupied && bits != 0; bits &= bits - 1) {
                     count += counter.applyAsLong(prefix.bytes, block * BLOCK_SLOTS + Long.numberOfTrailingZeros(bits));
                 }
@@ -108,7 +151,7 @@ final class GroupCounts {
     /** Returns the number of keys that a group has in a block. */
     long count(byte[] prefix, int block) {
         Group group = groups.get(new ByteKey(prefix));
-        return group == null ? 0 : group.counts.get(block - firstBlock);
+        return group == null ? 0 : group.count(block);
     }
 
     /** Returns the first slot, starting at {@code slot}, in which a group has a key, or {@link #NONE}. */
@@ -119,7 +162,7 @@ final class GroupCounts {
 
     private int nextSlot(Group group, int slot) {
         for (int block = slot / BLOCK_SLOTS; block < firstBlock + blocks; block++) {
-            long bits = group.occupiedSlots.get(block - firstBlock) & bitsFrom(slot, block);
+            long bits = group.occupiedSlots(block) & bitsFrom(slot, block);
             if (bits != 0) {
                 return block * BLOCK_SLOTS + Long.numberOfTrailingZeros(bits);
             }
@@ -138,6 +181,6 @@ final class GroupCounts {
     }
 
     private long bytesOf(ByteKey prefix) {
-        return GROUP_OVERHEAD_BYTES + prefix.bytes.length + 2L * blocks * Long.BYTES;
+        return GROUP_OVERHEAD_BYTES + prefix.bytes.length + (long) blocks / CHUNK_BLOCKS * Integer.BYTES;
     }
 }

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Function;
@@ -43,6 +44,9 @@ public final class MemoryStore implements ShardStore {
 
     /** The last slot that this store still has. Less than {@link #firstSlot} if all slots have been handed over. */
     private volatile int lastSlot;
+
+    /** Odd while slots are moving to another store, during which the totals of {@link #table} are not valid. */
+    private final AtomicInteger handOvers = new AtomicInteger();
 
     private volatile @Nullable Throwable failure;
     private volatile boolean closed;
@@ -232,6 +236,7 @@ public final class MemoryStore implements ShardStore {
     /** Moves the slots from {@code first} upwards to a new store whose range ends at {@code newLast}. */
     private MemoryStore handOver(int first, int newLast) {
         int last = lastSlot;
+        handOvers.incrementAndGet();
         lastSlot = first - 1;
         MemoryStore target = newEmpty(first, newLast);
         target.commandIndex = commandIndex;
@@ -239,6 +244,7 @@ public final class MemoryStore implements ShardStore {
         table.forEach(first, last, slot -> target.adopt(slot, lastChange(slot.number)));
         table.groups.moveTo(moved.groups, first, (prefix, slot) -> target.countPrefix(slot, prefix));
         upkeep.forgetBucketsAfter(lastSlot);
+        handOvers.incrementAndGet();
         return target;
     }
 
@@ -396,6 +402,7 @@ public final class MemoryStore implements ShardStore {
 
     /** Adds up a counter over a range of slots, or reads the store's total if the range covers the whole store. */
     private long sum(int first, int last, ToLongFunction<SlotTable> total, ToLongFunction<Slot> counter) {
+        int before = handOvers.get();
         long sum = 0;
         if (first == firstSlot && last == lastSlot && first < last) {
             sum = total.applyAsLong(table);
@@ -404,12 +411,21 @@ public final class MemoryStore implements ShardStore {
                 sum += read(number, reader -> reader instanceof Slot slot ? counter.applyAsLong(slot) : 0L);
             }
         }
-        checkKept(last);
+        checkNoHandOver(before, last);
         return sum;
+    }
+
+    /** Throws unless the totals have been valid since {@link #handOvers} had the value {@code before}. */
+    private void checkNoHandOver(int before, int last) {
+        checkKept(last);
+        if (before % 2 != 0 || handOvers.get() != before) {
+            throw new SlotMovedException(last + 1);
+        }
     }
 
     @Override
     public long countMap(byte[] mapPrefix, int first, int last, long nowMillis) {
+        int before = handOvers.get();
         checkKept(last);
         SlotTable slots = table;
         KeyInterval keys = KeyInterval.withPrefix(mapPrefix);
@@ -430,7 +446,7 @@ public final class MemoryStore implements ShardStore {
                 slot = slots.groups.nextSlot(mapPrefix, slot + 1);
             }
         }
-        checkKept(last);
+        checkNoHandOver(before, last);
         return count;
     }
 

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.storage.memory;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.engine.Page;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A large range delete saves nothing. Its entries stay in the bucket until the reader has finished with the slot, so
  * the snapshot only remembers their keys.
  */
-final class SlotCapture {
+final class SlotCapture implements KeyTree.Pages {
 
     /** The approximate heap size of a saved entry, excluding its key and value. */
     private static final int ENTRY_OVERHEAD_BYTES = 160;
@@ -31,22 +32,31 @@ final class SlotCapture {
     /** The reader holds the slot's lock for at most this many keys. */
     private static final int KEYS_PER_READ = 256;
 
+    /** The keys of a smaller range delete are copied, so that a lookup need not search a tree for each delete. */
+    private static final int MAX_COPIED_KEYS = 2048;
+
     /**
      * The old version of an entry.
      *
-     * @param value the old value, or null if the key was absent or the value is saved off the heap
+     * @param value the old value, or null if the value is saved off the heap
      * @param bytes the amount that counts towards the snapshot's memory limit
      */
-    private record Saved(@Nullable StoredValue value, boolean offHeap, long bytes) {}
+    private record Saved(@Nullable StoredValue value, long bytes) {}
 
     final Slot slot;
 
     private final BucketCapture part;
     private KeyInterval unread = KeyInterval.ALL;
     private boolean complete;
+    private boolean changed;
 
     // Most slots do not change during a snapshot, so these collections are created on first use.
     private @Nullable NavigableMap<byte[], Saved> saved;
+
+    /** The changed keys that did not exist in the snapshot. */
+    private @Nullable KeyTree newKeys;
+
+    /** The keys of range deletes. The first tree collects the keys of all small ranges. */
     private List<KeyTree> deletedRanges = List.of();
 
     SlotCapture(BucketCapture part, Slot slot) {
@@ -56,18 +66,42 @@ final class SlotCapture {
 
     /** Must be called before a key is written or removed, whether or not the key exists. */
     void beforeChange(byte[] key) {
-        if (complete || !unread.contains(key) || (saved != null && saved.containsKey(key))) {
+        if (complete) {
+            return;
+        }
+        if (!changed) {
+            // Keys above the snapshot's largest key need no record, which makes appending to a partition free.
+            changed = true;
+            byte[] largest = slot.keys(KeyInterval.ALL, true, 1).get(0);
+            unread = unread.before(Arrays.copyOf(largest, largest.length + 1));
+        }
+        if (!unread.contains(key) || (saved != null && saved.containsKey(key)) || isNew(key)) {
             return;
         }
         boolean visible = slot.mayBeLive(key) || deletedRanges.stream().anyMatch(keys -> keys.contains(key));
         StoredValue old = visible ? slot.getEvenIfDead(key) : null;
+        if (old != null) {
+            save(key, old);
+            return;
+        }
+        if (newKeys == null) {
+            newKeys = new KeyTree(this);
+        }
+        newKeys.add(key);
+    }
+
+    private boolean isNew(byte[] key) {
+        return newKeys != null && newKeys.contains(key);
+    }
+
+    private void save(byte[] key, StoredValue old) {
         long bytes = (long) ENTRY_OVERHEAD_BYTES + key.length;
         Saved entry;
-        if (old != null && part.owner.isLarge(old)) {
+        if (part.owner.isLarge(old)) {
             part.owner.saveLarge(key, old);
-            entry = new Saved(null, true, bytes + old.value().length / OFF_HEAP_DIVISOR);
+            entry = new Saved(null, bytes + old.value().length / OFF_HEAP_DIVISOR);
         } else {
-            entry = new Saved(old, false, bytes + (old == null ? 0 : old.value().length));
+            entry = new Saved(old, bytes + old.value().length);
         }
         if (saved == null) {
             saved = new TreeMap<>(Arrays::compareUnsigned);
@@ -78,10 +112,38 @@ final class SlotCapture {
 
     /** Must be called after a range delete has turned the entries of {@code keys} into dead entries. */
     void rangeDeleted(KeyTree keys) {
-        if (deletedRanges.isEmpty()) {
-            deletedRanges = new ArrayList<>();
+        if (complete) {
+            return;
         }
-        deletedRanges.add(keys);
+        changed = true;
+        if (deletedRanges.isEmpty()) {
+            deletedRanges = new ArrayList<>(List.of(new KeyTree(this)));
+        }
+        if (keys.count(unread) > MAX_COPIED_KEYS) {
+            deletedRanges.add(keys);
+        } else {
+            keys.keys(unread, false, MAX_COPIED_KEYS).forEach(deletedRanges.get(0)::add);
+        }
+    }
+
+    @Override
+    public Page newPage() {
+        return Page.temporary();
+    }
+
+    @Override
+    public void resized(long bytes) {
+        part.hold(bytes);
+    }
+
+    /** Releases the memory of the trees that this object has built. */
+    private void forgetKeys() {
+        if (newKeys != null) {
+            newKeys.clear();
+        }
+        if (!deletedRanges.isEmpty()) {
+            deletedRanges.get(0).clear();
+        }
     }
 
     /** Returns whether the reader has received all entries. Only the reader may call this method. */
@@ -113,7 +175,9 @@ final class SlotCapture {
                 }
             }
             complete = count == keys.size() && count < KEYS_PER_READ;
-            if (!complete) {
+            if (complete) {
+                forgetKeys();
+            } else {
                 unread = unread.after(keys.get(count - 1));
             }
             return bytes;
@@ -140,9 +204,9 @@ final class SlotCapture {
     private @Nullable StoredValue takeValue(byte[] key) {
         Saved old = saved == null ? null : saved.remove(key);
         if (old == null) {
-            return slot.getEvenIfDead(key);
+            return isNew(key) ? null : slot.getEvenIfDead(key);
         }
         part.hold(-old.bytes());
-        return old.offHeap() ? part.owner.takeLarge(key) : old.value();
+        return old.value() == null ? part.owner.takeLarge(key) : old.value();
     }
 }

@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  * entries of range deletes, and resizing buckets. Thread-safe.
  */
 final class StoreUpkeep {
+
+    /**
+     * The pause after a step for which another thread had to wait. The locks are not fair, so without the pause the
+     * next step would take the lock again before a waiting event loop has woken up.
+     */
+    private static final long GIVE_WAY_NANOS = 500_000;
 
     /** The buckets in which the store's slots keep their entries. */
     private final CopyOnWriteArrayList<SharedBucket> buckets = new CopyOnWriteArrayList<>();
@@ -82,7 +90,9 @@ final class StoreUpkeep {
 
     /** Works on the first slot of a queue that no snapshot needs. {@code work} returns whether the slot is finished. */
     private boolean step(Queue<Slot> queue, Predicate<Slot> work, Predicate<Slot> isOurs) {
-        for (Slot slot : queue) {
+        Iterator<Slot> slots = queue.iterator();
+        while (slots.hasNext()) {
+            Slot slot = slots.next();
             slot.lock.writeLock().lock();
             try {
                 boolean ours = isOurs.test(slot);
@@ -90,14 +100,21 @@ final class StoreUpkeep {
                     continue;
                 }
                 if (!ours || work.test(slot)) {
-                    queue.remove(slot);
+                    slots.remove();
                 }
-                return true;
             } finally {
                 slot.lock.writeLock().unlock();
             }
+            giveWay(slot);
+            return true;
         }
         return false;
+    }
+
+    private static void giveWay(Slot slot) {
+        if (slot.lock.hasQueuedThreads() || slot.shared.bucket.hasWaiters()) {
+            LockSupport.parkNanos(GIVE_WAY_NANOS);
+        }
     }
 
     private static boolean sweep(Slot slot) {
@@ -109,6 +126,9 @@ final class StoreUpkeep {
         for (SharedBucket shared : buckets) {
             if (shared.bucket.isResizing()) {
                 shared.bucket.moveEntries();
+                if (shared.bucket.hasWaiters()) {
+                    LockSupport.parkNanos(GIVE_WAY_NANOS);
+                }
                 return true;
             }
         }
@@ -137,6 +157,7 @@ final class StoreUpkeep {
                 } finally {
                     slot.lock.writeLock().unlock();
                 }
+                giveWay(slot);
             }
         }
         slotsToSweep.clear();

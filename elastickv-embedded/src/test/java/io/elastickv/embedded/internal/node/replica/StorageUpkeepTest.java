@@ -1,0 +1,87 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class StorageUpkeepTest {
+
+    private static final int KEYS = 3_000;
+
+    private final ShardStateMachine shard = ShardStateMachine.create(
+            0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageEngine.OFF_HEAP, StorageOptions.DEFAULTS);
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private long nanos;
+    private final StorageUpkeep upkeep = new StorageUpkeep(() -> List.of(shard), tasks::add, () -> nanos);
+
+    @BeforeEach
+    void fill() {
+        for (int i = 0; i < KEYS; i++) {
+            apply(new Command.Put(key(i), new byte[10_000], Precondition.ALWAYS, ExpiryChange.NEVER, false));
+        }
+        pollAfter(Duration.ZERO);
+    }
+
+    @AfterEach
+    void close() {
+        shard.close();
+    }
+
+    @Test
+    void theMemoryOfDeletedEntriesIsReleasedWithoutFurtherWrites() {
+        long full = shard.offHeapBytes();
+        for (int i = 10; i < KEYS; i++) {
+            apply(new Command.Delete(key(i), Precondition.ALWAYS, false));
+        }
+        pollAfter(Duration.ofSeconds(5));
+        assertThat(shard.offHeapBytes()).isLessThan(full / 10);
+        assertThat(shard.size()).isEqualTo(10);
+    }
+
+    @Test
+    void clearingReleasesAllMemory() {
+        apply(new Command.Clear());
+        assertThat(shard.offHeapBytes()).isPositive();
+        pollAfter(Duration.ZERO);
+        assertThat(shard.offHeapBytes()).isZero();
+    }
+
+    @Test
+    void anUnchangedShardCausesNoTaskBetweenCompactions() {
+        upkeep.poll();
+        assertThat(tasks).isEmpty();
+    }
+
+    private void pollAfter(Duration pause) {
+        nanos += pause.toNanos();
+        upkeep.poll();
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+
+    private void apply(Command command) {
+        shard.apply(shard.appliedIndex() + 1, CommandCodec.encode(Envelope.of(command)));
+    }
+
+    private static byte[] key(int number) {
+        return ("{p}" + number).getBytes(UTF_8);
+    }
+}
