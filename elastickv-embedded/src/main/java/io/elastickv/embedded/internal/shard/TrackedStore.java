@@ -210,8 +210,8 @@ final class TrackedStore implements ShardStore {
     }
 
     @Override
-    public boolean isInMemory(int slot, byte[] key) {
-        return store.isInMemory(slot, key);
+    public boolean isInMemory(byte[] key) {
+        return store.isInMemory(key);
     }
 
     @Override

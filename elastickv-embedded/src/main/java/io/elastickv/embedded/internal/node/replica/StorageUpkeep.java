@@ -30,7 +30,7 @@ public final class StorageUpkeep {
     private final Executor executor;
     private final LongSupplier nanos;
     private final AtomicBoolean running = new AtomicBoolean();
-    private long compactedNanos;
+    private volatile long compactedNanos;
 
     /**
      * Creates an instance.
@@ -52,7 +52,7 @@ public final class StorageUpkeep {
             return;
         }
         Collection<ShardStateMachine> current = shards.get();
-        boolean compact = nanos.getAsLong() - compactedNanos >= COMPACT_EVERY_NANOS;
+        boolean compact = isCompactionDue();
         if (compact) {
             compactedNanos = nanos.getAsLong();
         }
@@ -60,6 +60,10 @@ public final class StorageUpkeep {
             running.set(true);
             submit(current, compact);
         }
+    }
+
+    private boolean isCompactionDue() {
+        return nanos.getAsLong() - compactedNanos >= COMPACT_EVERY_NANOS;
     }
 
     private void submit(Collection<ShardStateMachine> current, boolean compact) {
@@ -79,7 +83,8 @@ public final class StorageUpkeep {
                 NativeHeap.trimIfWorthwhile();
             }
         } finally {
-            if (more) {
+            // Leave the work to the next poll from time to time, because the set of shards may have changed.
+            if (more && !isCompactionDue()) {
                 submit(current, false);
             } else {
                 running.set(false);

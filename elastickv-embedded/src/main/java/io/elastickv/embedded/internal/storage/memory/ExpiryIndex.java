@@ -47,10 +47,13 @@ final class ExpiryIndex {
         return earliestMillis;
     }
 
-    /** Passes the keys that have expired by {@code nowMillis} to a visitor, oldest first, until it returns false. */
-    void forEachExpired(long nowMillis, Predicate<byte[]> visitor) {
+    /**
+     * Passes the keys that have expired by {@code nowMillis} to a visitor, oldest first, until the visitor returns
+     * false. The first {@code skip} keys are left out.
+     */
+    void forEachExpired(long nowMillis, long skip, Predicate<byte[]> visitor) {
         long expired = nowMillis == NEVER ? tree.size() : tree.rank(element(nowMillis + 1, new byte[0]));
-        for (long from = 0; from < expired; from += KEYS_PER_SLICE) {
+        for (long from = skip; from < expired; from += KEYS_PER_SLICE) {
             List<byte[]> elements = tree.slice(from, Math.min(expired, from + KEYS_PER_SLICE));
             for (byte[] element : elements) {
                 if (!visitor.test(Arrays.copyOfRange(element, Long.BYTES, element.length))) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
@@ -28,8 +29,10 @@ final class GroupCounts {
 
     static final int BLOCK_SLOTS = Long.SIZE;
 
+    private static final int BLOCKS = KeySlot.COUNT / BLOCK_SLOTS;
+
     /** The approximate heap size of a group's hash map entry and object headers. */
-    private static final int GROUP_OVERHEAD_BYTES = 176;
+    private static final int GROUP_OVERHEAD_BYTES = 224;
 
     /** Memory is allocated for this many blocks at a time, so that a map with few keys needs little of it. */
     private static final int CHUNK_BLOCKS = 16;
@@ -39,7 +42,7 @@ final class GroupCounts {
     /** The records of one group. Each block has a bitmap of its slots that hold keys, followed by a key count. */
     private final class Group {
         private final AtomicReferenceArray<@Nullable AtomicLongArray> chunks =
-                new AtomicReferenceArray<>(blocks / CHUNK_BLOCKS + 1);
+                new AtomicReferenceArray<>(BLOCKS / CHUNK_BLOCKS);
 
         long occupiedSlots(int block) {
             return get(block, 0);
@@ -49,15 +52,26 @@ final class GroupCounts {
             return get(block, 1);
         }
 
+        /** Returns the first block, starting at {@code first}, in which the group has a key, or {@link #BLOCKS}. */
+        int nextBlock(int first) {
+            int block = first;
+            while (block < BLOCKS && occupiedSlots(block) == 0) {
+                block = chunks.get(block / CHUNK_BLOCKS) == null
+                        ? (block / CHUNK_BLOCKS + 1) * CHUNK_BLOCKS
+                        : block + 1;
+            }
+            return block;
+        }
+
         private long get(int block, int field) {
-            AtomicLongArray chunk = chunks.get((block - firstBlock) / CHUNK_BLOCKS);
-            return chunk == null ? 0 : chunk.get(2 * ((block - firstBlock) % CHUNK_BLOCKS) + field);
+            AtomicLongArray chunk = chunks.get(block / CHUNK_BLOCKS);
+            return chunk == null ? 0 : chunk.get(2 * (block % CHUNK_BLOCKS) + field);
         }
 
         /** Adds to a block's count, and sets the bits of some slots (if the change is positive) or clears them. */
         void change(int block, long slotBits, long change) {
-            AtomicLongArray chunk = chunk((block - firstBlock) / CHUNK_BLOCKS);
-            int at = 2 * ((block - firstBlock) % CHUNK_BLOCKS);
+            AtomicLongArray chunk = chunk(block / CHUNK_BLOCKS);
+            int at = 2 * (block % CHUNK_BLOCKS);
             chunk.accumulateAndGet(at, slotBits, change > 0 ? (old, bits) -> old | bits : (old, bits) -> old & ~bits);
             chunk.addAndGet(at + 1, change);
         }
@@ -77,15 +91,8 @@ final class GroupCounts {
         }
     }
 
-    private final int firstBlock;
-    private final int blocks;
     private final Map<ByteKey, Group> groups = new ConcurrentHashMap<>();
     private final StoredBytes.Account account = StoredBytes.HEAP.open();
-
-    GroupCounts(int firstSlot, int lastSlot) {
-        this.firstBlock = firstSlot / BLOCK_SLOTS;
-        this.blocks = lastSlot / BLOCK_SLOTS - firstBlock + 1;
-    }
 
     /** Returns the prefix that identifies the group of a key, or null if the key belongs to no group. */
     static byte @Nullable [] prefixOf(byte[] key) {
@@ -119,7 +126,7 @@ final class GroupCounts {
             throw new IllegalStateException("a key was removed from a group that has no keys");
         }
         group.change(block, slotBits, -count);
-        if (group.count(block) == 0 && nextSlot(group, firstBlock * BLOCK_SLOTS) == NONE) {
+        if (group.count(block) == 0 && nextSlot(group, 0) == NONE) {
             groups.remove(prefix);
             account.add(-bytesOf(prefix) - group.chunkBytes());
         }
@@ -132,7 +139,9 @@ final class GroupCounts {
      */
     void moveTo(GroupCounts target, int firstSlot, ToLongBiFunction<byte[], Integer> counter) {
         groups.forEach((prefix, group) -> {
-            for (int block = firstSlot / BLOCK_SLOTS; block < firstBlock + blocks; block++) {
+            for (int block = group.nextBlock(firstSlot / BLOCK_SLOTS);
+                    block < BLOCKS;
+                    block = group.nextBlock(block + 1)) {
                 long occupied = group.occupiedSlots(block);
                 long leaving = occupied & bitsFrom(firstSlot, block);
                 if (leaving == 0) {
@@ -160,8 +169,8 @@ final class GroupCounts {
         return group == null ? NONE : nextSlot(group, slot);
     }
 
-    private int nextSlot(Group group, int slot) {
-        for (int block = slot / BLOCK_SLOTS; block < firstBlock + blocks; block++) {
+    private static int nextSlot(Group group, int slot) {
+        for (int block = group.nextBlock(slot / BLOCK_SLOTS); block < BLOCKS; block = group.nextBlock(block + 1)) {
             long bits = group.occupiedSlots(block) & bitsFrom(slot, block);
             if (bits != 0) {
                 return block * BLOCK_SLOTS + Long.numberOfTrailingZeros(bits);
@@ -180,7 +189,7 @@ final class GroupCounts {
         return block == slot / BLOCK_SLOTS ? -1L << slot : -1L;
     }
 
-    private long bytesOf(ByteKey prefix) {
-        return GROUP_OVERHEAD_BYTES + prefix.bytes.length + (long) blocks / CHUNK_BLOCKS * Integer.BYTES;
+    private static long bytesOf(ByteKey prefix) {
+        return GROUP_OVERHEAD_BYTES + prefix.bytes.length;
     }
 }

@@ -14,7 +14,6 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,6 +34,7 @@ public final class MemoryStore implements ShardStore {
     private final int firstSlot;
     private final AtomicLong logTimeMillis = new AtomicLong();
     private final OpenCaptures captures = new OpenCaptures();
+    private final ExpirySearch expirySearch = new ExpirySearch(this);
     private final StoreUpkeep upkeep = new StoreUpkeep(captures::needs);
 
     /** For each bucket, the index of the last command that changed it. A checkpoint reuses unchanged buckets' files. */
@@ -50,9 +50,6 @@ public final class MemoryStore implements ShardStore {
 
     private volatile @Nullable Throwable failure;
     private volatile boolean closed;
-
-    /** The slot at which the next search for expired keys starts, so that every slot gets its turn. */
-    private volatile int nextExpirySlot;
 
     // Used by the apply thread only.
     private long commandIndex;
@@ -72,9 +69,8 @@ public final class MemoryStore implements ShardStore {
         this.slotOf = slotOf;
         this.firstSlot = firstSlot;
         this.lastSlot = lastSlot;
-        this.nextExpirySlot = firstSlot;
         this.lastChanges = new AtomicLongArray(layout.bucketOf(lastSlot) - layout.bucketOf(firstSlot) + 1);
-        this.table = new SlotTable(firstSlot, lastSlot, logTimeMillis);
+        this.table = new SlotTable(firstSlot, lastSlot, logTimeMillis, new GroupCounts());
     }
 
     // ---- Writes ----
@@ -161,7 +157,7 @@ public final class MemoryStore implements ShardStore {
     @Override
     public void clear() {
         SlotTable old = table;
-        table = new SlotTable(firstSlot, lastSlot, logTimeMillis);
+        table = new SlotTable(firstSlot, lastSlot, logTimeMillis, new GroupCounts());
         old.forEach(firstSlot, lastSlot, upkeep::discard);
         old.groups.release();
     }
@@ -240,9 +236,13 @@ public final class MemoryStore implements ShardStore {
         lastSlot = first - 1;
         MemoryStore target = newEmpty(first, newLast);
         target.commandIndex = commandIndex;
-        SlotTable moved = target.table;
+        if (first == firstSlot) {
+            target.table = new SlotTable(first, newLast, target.logTimeMillis, table.groups);
+        }
         table.forEach(first, last, slot -> target.adopt(slot, lastChange(slot.number)));
-        table.groups.moveTo(moved.groups, first, (prefix, slot) -> target.countPrefix(slot, prefix));
+        if (first > firstSlot) {
+            table.groups.moveTo(target.table.groups, first, (prefix, slot) -> target.countPrefix(slot, prefix));
+        }
         upkeep.forgetBucketsAfter(lastSlot);
         handOvers.incrementAndGet();
         return target;
@@ -360,27 +360,7 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public List<byte[]> collectExpired(long nowMillis, int limit) {
-        List<byte[]> expired = new ArrayList<>();
-        int last = lastSlot;
-        int start = Math.min(nextExpirySlot, last + 1);
-        collectExpired(start, last, nowMillis, limit, expired);
-        collectExpired(firstSlot, start - 1, nowMillis, limit, expired);
-        return expired;
-    }
-
-    private void collectExpired(int first, int last, long nowMillis, int limit, List<byte[]> into) {
-        SlotTable slots = table;
-        int number = slots.nextWithExpired(first, last, nowMillis);
-        while (number <= last && into.size() < limit) {
-            read(number, reader -> {
-                if (reader instanceof Slot slot) {
-                    slot.collectExpired(nowMillis, limit - into.size(), into);
-                }
-                return into;
-            });
-            nextExpirySlot = number + 1;
-            number = slots.nextWithExpired(number + 1, last, nowMillis);
-        }
+        return expirySearch.collect(table, firstSlot, lastSlot, nowMillis, limit);
     }
 
     // ---- Counters ----
@@ -392,7 +372,7 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public long countKeys(int first, int last) {
-        return sum(first, last, all -> all.keys.get() - all.systemKeys.get(), slot -> slot.size() - slot.systemKeys());
+        return sum(first, last, all -> all.applicationKeys.get(), Slot::applicationKeys);
     }
 
     @Override
@@ -469,7 +449,7 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public boolean maintain() {
-        return failure == null && !closed && upkeep.step(table);
+        return failure == null && !closed && upkeep.step(() -> table);
     }
 
     @Override

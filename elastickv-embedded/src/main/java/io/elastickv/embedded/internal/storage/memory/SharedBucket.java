@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.storage.memory;
 
 import io.elastickv.embedded.internal.storage.engine.Bucket;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 
 /**
  * A bucket together with the slots that store their entries in it. After a split, these slots can belong to different
@@ -19,6 +21,9 @@ final class SharedBucket {
 
     private final BitSet members = new BitSet();
     private int membersInUse = 1;
+
+    /** The slots of closed stores whose entries are still in the bucket. */
+    private List<Slot> orphans = List.of();
 
     /** Creates an instance whose only member is {@code slot}. */
     SharedBucket(Bucket bucket, int firstSlot, int slot) {
@@ -45,6 +50,25 @@ final class SharedBucket {
     /** Returns whether any slot is still in use. Otherwise the bucket will be closed, and need not be emptied first. */
     synchronized boolean isInUse() {
         return membersInUse > 0;
+    }
+
+    /** Leaves a slot of a closed store for another store to free. Returns false if no other store uses the bucket. */
+    synchronized boolean tryAddOrphan(Slot slot) {
+        if (membersInUse == 0) {
+            return false;
+        }
+        if (orphans.isEmpty()) {
+            orphans = new ArrayList<>();
+        }
+        orphans.add(slot);
+        return true;
+    }
+
+    /** Returns the slots that closed stores have left behind. The caller must free them. */
+    synchronized List<Slot> takeOrphans() {
+        List<Slot> taken = orphans;
+        orphans = List.of();
+        return taken;
     }
 
     /** Removes a discarded slot, and closes the bucket after the last one. */

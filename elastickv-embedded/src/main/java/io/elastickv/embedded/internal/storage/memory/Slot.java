@@ -95,7 +95,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
     public long countExpired(KeyInterval interval, long nowMillis) {
         long[] count = {0};
         if (expiries != null && mayHaveExpired(nowMillis)) {
-            expiries.forEachExpired(nowMillis, key -> {
+            expiries.forEachExpired(nowMillis, 0, key -> {
                 count[0] += interval.contains(key) && mayBeLive(key) ? 1 : 0;
                 return true;
             });
@@ -108,17 +108,23 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return expiries != null && expiries.earliestMillis() <= nowMillis;
     }
 
-    /** Examines up to {@code limit} keys that have expired by {@code nowMillis}, and adds the live ones to a list. */
-    void collectExpired(long nowMillis, int limit, List<byte[]> into) {
+    /**
+     * Examines up to {@code limit} keys that have expired by {@code nowMillis}, and adds the live ones to a list.
+     *
+     * @param skip the number of expired keys that earlier calls have examined
+     * @return the number of examined keys
+     */
+    int collectExpired(long nowMillis, long skip, int limit, List<byte[]> into) {
         int[] examined = {0};
         if (expiries != null) {
-            expiries.forEachExpired(nowMillis, key -> {
+            expiries.forEachExpired(nowMillis, skip, key -> {
                 if (mayBeLive(key)) {
                     into.add(key);
                 }
                 return ++examined[0] < limit;
             });
         }
+        return examined[0];
     }
 
     /** See {@link ScanIndex#slice}. The result may include the keys of dead entries. */
@@ -131,8 +137,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return keys.size();
     }
 
-    long systemKeys() {
-        return systemKeys;
+    /** Returns the number of entries, excluding system entries. */
+    long applicationKeys() {
+        return keys.size() - systemKeys;
     }
 
     long dataBytes() {
@@ -252,10 +259,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     private void countKeys(long all, long system) {
         table.keys.addAndGet(all);
-        if (system != 0) {
-            systemKeys += system;
-            table.systemKeys.addAndGet(system);
-        }
+        table.applicationKeys.addAndGet(all - system);
+        systemKeys += system;
     }
 
     private void countBytes(long change) {
@@ -289,7 +294,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     private void addTotals(int sign) {
         table.keys.addAndGet(sign * keys.size());
-        table.systemKeys.addAndGet(sign * systemKeys);
+        table.applicationKeys.addAndGet(sign * applicationKeys());
         table.dataBytes.addAndGet(sign * dataBytes);
         table.indexBytes.addAndGet(sign * indexBytes);
     }

@@ -14,7 +14,7 @@ final class SlotTable {
 
     final AtomicLong logTimeMillis;
     final AtomicLong keys = new AtomicLong();
-    final AtomicLong systemKeys = new AtomicLong();
+    final AtomicLong applicationKeys = new AtomicLong();
     final AtomicLong dataBytes = new AtomicLong();
     final AtomicLong indexBytes = new AtomicLong();
     final GroupCounts groups;
@@ -32,13 +32,13 @@ final class SlotTable {
 
     private volatile boolean hadExpiries;
 
-    SlotTable(int firstSlot, int lastSlot, AtomicLong logTimeMillis) {
+    SlotTable(int firstSlot, int lastSlot, AtomicLong logTimeMillis, GroupCounts groups) {
         this.firstSlot = firstSlot;
         this.logTimeMillis = logTimeMillis;
         this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
         this.earliestExpiries = new AtomicLongArray(slots.length());
         this.created = new AtomicLongArray(slots.length() / Long.SIZE + 1);
-        this.groups = new GroupCounts(firstSlot, lastSlot);
+        this.groups = groups;
     }
 
     /** Returns a slot, or null if nothing has been written to it or if it has moved to another table. */

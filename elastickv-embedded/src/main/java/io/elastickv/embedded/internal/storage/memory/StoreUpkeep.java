@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.storage.memory;
 
-import java.util.Iterator;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +23,8 @@ final class StoreUpkeep {
     /** The buckets in which the store's slots keep their entries. */
     private final CopyOnWriteArrayList<SharedBucket> buckets = new CopyOnWriteArrayList<>();
 
-    private final Queue<Slot> discardedSlots = new ConcurrentLinkedQueue<>();
-    private final Queue<Slot> slotsToSweep = new ConcurrentLinkedQueue<>();
+    private final Queue<Slot> discardedSlots = new LinkedBlockingQueue<>();
+    private final Queue<Slot> slotsToSweep = new LinkedBlockingQueue<>();
 
     /** Tells whether a snapshot still has to read a slot. The caller must hold the slot's lock. */
     private final Predicate<Slot> isCaptured;
@@ -62,6 +62,7 @@ final class StoreUpkeep {
     void discard(Slot slot) {
         slot.shared.retireMember();
         discardedSlots.add(slot);
+        discardedSlots.addAll(slot.shared.takeOrphans());
     }
 
     /** Hands the discarded slots to the store that replaces this one. */
@@ -80,27 +81,32 @@ final class StoreUpkeep {
     /**
      * Does one small step, and returns false if there was nothing to do.
      *
-     * @param table the store's current table; slots that have left it are no longer swept here
+     * @param table returns the store's current table; slots that have left it are no longer swept here
      */
-    boolean step(SlotTable table) {
+    boolean step(Supplier<SlotTable> table) {
         return step(discardedSlots, Slot::free, slot -> true)
-                || step(slotsToSweep, StoreUpkeep::sweep, slot -> slot.belongsTo(table))
+                || step(slotsToSweep, StoreUpkeep::sweep, slot -> slot.belongsTo(table.get()))
                 || resizeBucket();
     }
 
     /** Works on the first slot of a queue that no snapshot needs. {@code work} returns whether the slot is finished. */
     private boolean step(Queue<Slot> queue, Predicate<Slot> work, Predicate<Slot> isOurs) {
-        Iterator<Slot> slots = queue.iterator();
-        while (slots.hasNext()) {
-            Slot slot = slots.next();
+        // A slot stays in the queue until it is finished, so that closing the store at any moment finds the slot.
+        for (int left = queue.size(); left > 0; left--) {
+            Slot slot = queue.peek();
+            if (slot == null) {
+                return false;
+            }
             slot.lock.writeLock().lock();
             try {
                 boolean ours = isOurs.test(slot);
                 if (ours && isCaptured.test(slot)) {
+                    queue.add(slot);
+                    queue.remove(slot);
                     continue;
                 }
                 if (!ours || work.test(slot)) {
-                    slots.remove();
+                    queue.remove(slot);
                 }
             } finally {
                 slot.lock.writeLock().unlock();
@@ -137,7 +143,10 @@ final class StoreUpkeep {
 
     void compact() {
         buckets.removeIf(shared -> !shared.isInUse());
-        buckets.forEach(shared -> shared.bucket.compact());
+        for (SharedBucket shared : buckets) {
+            discardedSlots.addAll(shared.takeOrphans());
+            shared.bucket.compact();
+        }
     }
 
     long offHeapBytes() {
@@ -146,18 +155,20 @@ final class StoreUpkeep {
                 .sum();
     }
 
-    /** Frees all discarded slots now, even if a snapshot still needs them. Such a snapshot fails at its next read. */
+    /**
+     * Frees the discarded slots because the store is closing. A snapshot that still needs such a slot fails at its next
+     * read. If another store still uses a slot's bucket, that store removes the slot's entries later.
+     */
     void freeDiscarded() {
         for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
-            boolean freed = false;
-            while (!freed) {
-                slot.lock.writeLock().lock();
-                try {
-                    freed = slot.free();
-                } finally {
-                    slot.lock.writeLock().unlock();
+            slot.lock.writeLock().lock();
+            try {
+                boolean done = false;
+                while (!done) {
+                    done = slot.free() || slot.shared.tryAddOrphan(slot);
                 }
-                giveWay(slot);
+            } finally {
+                slot.lock.writeLock().unlock();
             }
         }
         slotsToSweep.clear();

@@ -127,6 +127,39 @@ class MemoryStoreTest {
         }
     }
 
+    @Test
+    void theEntriesOfAClosedStoreLeaveABucketThatAnotherStoreStillUses() {
+        ShardStore left = newStore(StorageEngine.OFF_HEAP);
+        fill(left, 5_000, i -> "{p}" + i);
+        ShardStore right = left.split(SLOT + 1);
+        stores.add(right);
+        left.close();
+        assertThat(right.offHeapBytes())
+                .as("if the new store has no slot in the bucket")
+                .isZero();
+
+        ShardStore both = newStore(StorageEngine.OFF_HEAP);
+        fill(both, 50_000, i -> i % 2 == 0 ? "{p}" + i : "key" + i);
+        ShardStore upper = both.split(SLOT + 1);
+        stores.add(upper);
+        finishUpkeep(upper);
+        long shared = upper.offHeapBytes();
+        long size = upper.size();
+        both.close();
+        // The first pass removes the entries, and the second pass shrinks the table.
+        finishUpkeep(upper);
+        finishUpkeep(upper);
+        assertThat(upper.offHeapBytes()).isLessThan(shared);
+        assertThat(upper.size()).isEqualTo(size);
+    }
+
+    private static void finishUpkeep(ShardStore store) {
+        store.compact();
+        while (store.needsMaintenance()) {
+            store.maintain();
+        }
+    }
+
     private ShardStore newStore(StorageEngine engine) {
         stores.add(new MemoryStore(engine, new StorageOptions(256, 64, 2, 1024), 0, LAST_SLOT, KeySlot::of));
         return stores.get(stores.size() - 1);
