@@ -113,8 +113,8 @@ public sealed interface Command extends Encodable {
      * this command.
      *
      * <p>Outside a batch, the command has the same results as {@link Increment}. As a step of a batch, it returns a
-     * {@link CommandResult.Written}, which contains the new value if the increment succeeded and is marked as not
-     * applied otherwise.
+     * {@link CommandResult.Written}. If the increment succeeded, that result contains the new value. If the increment
+     * failed, the result is marked as not applied.
      *
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent

@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and deletes key ranges of a map, which span all shards. Each request names a range of slots, and the response
- * says which of these slots the shard has covered. An operation is therefore not affected by splits and merges.
+ * Reads and deletes key ranges of a map. The keys of such a range are spread over all shards. Each request names a
+ * range of slots instead of a shard, and the response says up to which slot the shard has answered. The remaining slots
+ * are requested next, so an operation misses no slot even if shards split or merge while it runs.
  */
 final class MapRangeSource implements RangeSource {
 

@@ -26,13 +26,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a key range of a map in order, with a k-way merge of sorted runs. A run is a fixed range of slots that one
- * shard owned when the run was created. If the shard has been split since then, the shard's response covers only the
- * lower slots, and the remaining slots become a new run. After a merge, one shard simply answers for several runs.
+ * Reads a key range of a map in key order, by combining several sorted streams of entries (a k-way merge). Each stream
+ * is called a <em>run</em>. A run covers a range of slots that one shard owned when the run was created.
  *
- * <p>Each run buffers one page and requests the next page only when the buffer is empty, so no entry is read twice. The
- * runs share a memory budget. A value that exceeds its run's share is fetched separately when the merge reaches its
- * key.
+ * <p>If a shard is split during the read, its response covers only the lower slots of the requested range, and the
+ * remaining slots become a new run. If two shards are joined, one shard simply answers for the runs of both.
+ *
+ * <p>Each run buffers one page of entries and requests the next page only when its buffer is empty, so no entry is read
+ * twice. The buffers share a memory budget. If a value is larger than one buffer's share, the page contains only its
+ * key. The reader fetches the value with an extra request when that key is next in order.
  */
 final class MergingReader implements RangeSource.Reader {
 

@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the entries of a range of slots, ordered by slot and then by key, so that a merge can move them to
- * another shard. System entries and expired entries are included. The slots may be modified during the iteration, which
- * returns at least the entries that are not modified. Not thread-safe, and must not be used on an event loop.
+ * another shard. Expired entries are included, and so are the hidden entries that store watches, locks and
+ * transactions.
+ *
+ * <p>Writes to the slots may continue during the iteration. Every entry that these writes leave unchanged is returned.
+ * Not thread-safe, and must not be used on an event loop.
  */
 final class ChunkReader {
 

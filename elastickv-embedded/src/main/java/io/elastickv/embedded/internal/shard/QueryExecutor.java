@@ -169,9 +169,9 @@ final class QueryExecutor {
                 Timed<StoredValue> read = get(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // The keys are in different slots. Each key and its value count four times toward the response limit,
-                // so this query can return less data than a query for one slot. That is acceptable because the caller
-                // can split the keys into several queries.
+                // This query reads keys of several slots, and has a stricter size limit than a query for one slot: each
+                // byte of a key or value counts as four bytes. That is acceptable because the caller can split the keys
+                // into several queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;

@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  *       The number of parts comes first, followed by each part's length and bytes.
  * </ul>
  *
- * <p>Version 3 is written only while a merge is copying slots to this shard. It adds a third section with the progress
- * of that copy (see {@link PartialCopy}): the length and bytes of the copy's ID, the number of applied parts, the log
- * time of the latest part, and the number of received sessions, followed by each session's length and bytes.
+ * <p>Version 3 of the file is written only while a shard merge is copying slots to this shard, in a series of parts. It
+ * adds a third section with the progress of that copy (see {@link PartialCopy}). The section holds the copy's ID, the
+ * number of parts applied, the log time (latest applied timestamp) of the latest part, the number of client sessions
+ * received from the other shard, and those sessions. The ID and each session are preceded by their length.
  *
  * <p>The sessions follow, least recently used first. One special session with the ID 0 stands for all closed sessions,
  * and only its time of last use is meaningful. Each session consists of:

@@ -20,16 +20,17 @@ public interface SplitHost {
      * Takes over the state of a child shard. Called on the parent's apply thread while the split entry is applied,
      * including during a replay of the log. Must not block. An exception fails the parent's replica.
      *
-     * <p>The child's {@link ShardStateMachine#appliedIndex} is the index of the split in the parent's log. The child's
-     * own log starts after that index, with the term {@link #FIRST_TERM}. Versions and session IDs are derived from log
+     * <p>The new shard (the child) continues the log indexes of the shard that is split (the parent). The child's
+     * {@link ShardStateMachine#appliedIndex} is the index of the split entry in the parent's log. The child's own log
+     * starts after that index, with the term {@link #FIRST_TERM}. Key versions and session IDs are derived from log
      * indexes, so they continue to grow from the parent's values.
      *
      * <p>The implementation owns the child and must close it. After this method returns, another thread may apply
      * entries to the child, provided that the child is safely published to that thread.
      *
-     * <p>Once the child can be recovered without the parent's log, the implementation must call
-     * {@link ShardStateMachine#childIsSafe} on {@code parent}. That is the case when the child's first checkpoint is
-     * durable, or when this node has no replica of the child.
+     * <p>The implementation must call {@link ShardStateMachine#childIsSafe} on {@code parent} once this node no longer
+     * needs the parent's log to recover the new shard. That is the case when the new shard's first checkpoint is
+     * durable, or when this node has no replica of the new shard.
      *
      * @param parent the parent, which keeps the slots below the split point
      * @param split the split command, with the child's ID, epoch and members

@@ -49,8 +49,10 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
-        // If a merge was copying slots to the shard, the checkpoint also has entries above the owned slots. Only the
-        // sessions file says where those slots end, so the store is loaded too wide and is narrowed afterwards.
+        // If a merge was copying slots to the shard, the checkpoint also has entries in slots with higher numbers than
+        // those that the shard owns. Only the checkpoint's sessions file names the last copied slot, and that file has
+        // not been read yet. The store therefore first accepts all higher slots, and its slot range is reduced after
+        // loading.
         boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)

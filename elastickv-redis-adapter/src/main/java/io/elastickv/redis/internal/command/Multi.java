@@ -19,7 +19,8 @@ public final class Multi {
     /**
      * The memory limit for the queued commands and watched keys of a transaction. A small command takes several times
      * more space in memory than on the network, so only about 200,000 small commands fit. A second limit also applies:
-     * the transaction's writes must fit into one batch of the store, which holds half as many bytes.
+     * the transaction's writes are sent to the store as one atomic batch, and the maximum size of a batch is half of
+     * this constant.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 

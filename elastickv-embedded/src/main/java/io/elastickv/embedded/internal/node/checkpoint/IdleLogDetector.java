@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 /**
- * Detects that the node's log is larger than the live data justifies, and that the log is hardly being written. A busy
- * log may stay large, because its files are reused soon and frequent checkpoints would slow down the writes. This class
- * is not thread-safe.
+ * Detects that the node's log is hardly being written and is too large compared with the data that the replicas
+ * currently hold. A busy log may stay large, because its files are reused soon. Shrinking it would also require
+ * frequent checkpoints, which would slow down the writes. This class is not thread-safe.
  */
 final class IdleLogDetector {
 

@@ -14,14 +14,18 @@ import java.util.Map;
  * Decides how a node releases the disk space of data that has been deleted (ADR 0040). The {@link Checkpointer} carries
  * out the steps.
  *
- * <p>A replica's space is reclaimed if its data has shrunk ({@link ShrinkDetector}), or if its entries keep an
- * oversized, idle log from shrinking ({@link IdleLogDetector}). The replica's applied index at that time becomes its
- * <em>target</em>. The work is done when the replica has no checkpoint before the target and no log entry up to it.
+ * <p>Reclaiming starts for a replica in two cases: its data has shrunk ({@link ShrinkDetector}), or its entries keep
+ * the node's shared log from shrinking although that log is too large and hardly written ({@link IdleLogDetector}). The
+ * replica's applied index at that moment is called its <em>target</em>. Reclaiming ends when the replica has deleted
+ * all checkpoints before the target and all log entries up to the target.
  *
- * <p>A replica normally keeps an older checkpoint and the log after it, in case the newest checkpoint is damaged. A
- * second checkpoint needs a later log index, which an idle replica does not have. If the group has other voters, an
- * idle replica keeps only one checkpoint, because it can fetch a snapshot if that checkpoint is damaged. The only voter
- * of a group appends an entry that has no effect, and then writes a second checkpoint.
+ * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged.
+ * Reclaiming deletes the old checkpoints, so it would have to write two new ones. Two checkpoints need different log
+ * indexes, but the log of an idle replica does not advance.
+ *
+ * <p>If its group has other voters, an idle replica keeps only one checkpoint, because it can fetch a snapshot if that
+ * checkpoint is damaged. If the idle replica is the only voter, it advances its log with an entry that has no effect,
+ * and then writes a second checkpoint.
  *
  * <p>This class is not thread-safe.
  */
@@ -126,8 +130,9 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Schedules a second checkpoint for an only voter that has one checkpoint and no log before it. This is the case
-     * after a split. Such a replica's fallback is the log of its parent shard, which may be about to be discarded.
+     * Schedules a second checkpoint if the replica is its group's only voter, has one checkpoint, and has no log
+     * entries before that checkpoint. A shard that a split has just created is in this state. If its checkpoint were
+     * damaged, it could be rebuilt only from the log of the shard that was split, and that log may soon be discarded.
      */
     private static void requireFallback(Replica replica) {
         ReplicaStatus status = replica.group.status();

@@ -9,9 +9,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * The transfers of merge chunks that run on this node, at most one for each source shard. A transfer can take much
- * longer than the placement driver waits for a response. The driver therefore repeats its request, and each repetition
- * reports the progress or the outcome.
+ * Tracks the transfers that run on this node, at most one for each sending shard. A transfer sends the data of some
+ * slots to another shard, as one step of a shard merge.
+ *
+ * <p>The placement driver, which coordinates merges, requests each transfer. A transfer can take much longer than the
+ * driver waits for a response. The driver therefore repeats its request, and each response reports the transfer's
+ * progress or outcome.
  */
 final class ChunkTransfers {
 

@@ -137,7 +137,8 @@ final class MergeTarget {
     }
 
     /**
-     * Asks each node of the shard whether it has enough memory for the shard's slots plus the given slots. The answer
+     * Checks that a merge can move more slots to {@code shard}; {@code slots} gives the size of their data. Asks each
+     * node with a replica of the shard whether it has enough memory for that data plus the shard's own data. The answer
      * is a refusal if a node has too little memory. A node that does not respond does not stop the merge.
      */
     void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {

@@ -10,8 +10,9 @@ import java.util.Arrays;
 final class EntryLocations {
 
     /**
-     * Two entries are read with one system call if at most this many bytes lie between them. The value covers a frame
-     * header and a commit record, which separate the entries of a group that has the log to itself.
+     * Two entries are read with one system call if at most this many bytes lie between them. If only one group writes
+     * to the log, its entries are separated by at most a frame header and a record with the commit index. The limit is
+     * large enough for both.
      */
     private static final int MAX_GAP_BYTES = 128;
 

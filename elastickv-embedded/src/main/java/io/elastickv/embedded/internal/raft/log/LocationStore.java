@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
  * Stores the encoded {@link EntryLocations} of all groups of a log. With these locations, a reader fetches only the
  * entries of its own group instead of scanning the entries of all groups (ADR 0040).
  *
- * <p>The locations of a large log do not fit on a small heap. They are therefore appended to pages, and all but the
- * newest pages are moved to a temporary file. The file is never synced, because opening the log rebuilds the locations.
+ * <p>For a large log, the locations (offsets and lengths) of all entries do not fit on a small heap. The locations are
+ * therefore collected in blocks called pages. Only the newest pages stay on the heap, and the others are moved to a
+ * temporary file. The file is never synced, because opening the log rebuilds the locations.
  *
  * <p>The locations only save time. If the file cannot be written or is corrupt, {@link #get} returns null and the
  * reader scans the segment instead.

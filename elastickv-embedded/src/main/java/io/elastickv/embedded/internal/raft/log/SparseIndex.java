@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * 24 bytes. The exact locations of the entries between two points are kept in the {@link LocationStore}. If those
  * locations are unavailable, a reader scans forward from the preceding point. This class is not thread-safe.
  *
- * <p>A new entry is indexed as soon as one of these amounts has been written since the previous indexed entry: 128
- * entries of this group, 64 KiB of this group's records, or 4 MiB of the log that all groups share.
+ * <p>A new entry is indexed if any of these limits has been reached since the group's previous indexed entry: the group
+ * has written 128 entries, the group has written 64 KiB, or all groups together have written 4 MiB to their shared log.
  *
  * <p>Two kinds of entries are always indexed: the group's first entry in each segment file, and any entry that replaces
  * another entry. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and

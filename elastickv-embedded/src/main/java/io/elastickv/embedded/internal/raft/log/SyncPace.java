@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks recent sync latency, to decide whether an event loop may sync the log itself. While the disk is slow, only the
- * writer thread syncs. The writer thread's syncs are measured too, so no event loop has to risk a slow sync to find out
- * that the disk is fast again. Only the thread that holds the {@link WriterRole} may use this class.
+ * Tracks recent sync latency, to decide whether an event loop may sync the log itself instead of leaving that to the
+ * log's background writer thread. While the disk is slow, only the background thread syncs. Its syncs are measured too,
+ * so no event loop has to risk a slow sync to find out that the disk is fast again.
+ *
+ * <p>Only the thread that currently has the right to write the log (the {@link WriterRole}) may use this class.
  */
 final class SyncPace {
 
@@ -18,15 +20,16 @@ final class SyncPace {
 
     /**
      * A write and its sync count as slow if together they take at least this long. The value is a quarter of the
-     * interval between an event loop's timer ticks. A longer latency enters the moving average as this value.
+     * interval between an event loop's timer ticks. Each measured latency is capped at this value before it is added to
+     * the moving average of latencies.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * An event loop that is starved of CPU time may sync the log itself if the last write and sync took less than this
-     * value. The value is the usual period over which the operating system enforces a CPU quota. Such a long latency is
-     * tolerable because an event loop that has used up its quota waits that long for a CPU anyway. Waiting for a CPU
-     * also makes the disk appear slower than it is.
+     * An event loop that is starved of CPU time may sync the log itself if the last write and sync together took less
+     * than this limit. The limit equals the usual period of an operating system's CPU quota. An event loop that has
+     * used up its quota waits that long for a CPU anyway, so an equally long wait for the disk is tolerable. Also, the
+     * measured time includes any wait for a CPU, so the disk may be faster than it appears.
      */
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
