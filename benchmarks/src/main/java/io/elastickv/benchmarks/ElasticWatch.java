@@ -81,9 +81,9 @@ final class ElasticWatch {
     }
 
     /**
-     * Samples for the given number of seconds and describes the load that each node serves as a leader, as a multiple
-     * of the mean. One sample would be misleading, because processes that share processors get uneven shares within a
-     * single second.
+     * Samples the load once per second for {@code seconds} seconds. Returns a text that gives the load that each node
+     * serves as a leader, as a multiple of the mean of all nodes. One sample would be misleading, because the nodes
+     * share processors, and some get more CPU time than others within a single second.
      */
     String leading(int seconds) throws InterruptedException {
         Map<String, Double> served = new TreeMap<>();

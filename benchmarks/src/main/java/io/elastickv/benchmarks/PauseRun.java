@@ -12,9 +12,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Measures the pause caused by each kind of placement operation. The operations run one at a time and repeatedly, under
- * a load that leaves spare CPU capacity. This separates the cost of each operation from the effects of concurrent
- * operations and of code that runs for the first time.
+ * Measures how long requests pause during each kind of placement operation: a leadership transfer, a replica move, a
+ * split or a merge. The placement operations run one at a time, so that they do not affect each other. They run
+ * repeatedly, so that code that runs for the first time does not distort the result. The request load leaves spare CPU
+ * capacity.
  */
 final class PauseRun {
 

@@ -15,8 +15,8 @@ import java.util.function.LongFunction;
 
 /**
  * Measures the CPU time of small operations by repeating them for a fixed time. Each method takes one sample and
- * returns microseconds per item. Every sample uses new random keys or continues the previous scan, so a large store
- * cannot be served from the processor's cache.
+ * returns microseconds per item. Every sample uses new random keys or continues the previous scan. Reusing the same
+ * keys would keep their entries in the processor's cache, however large the store is.
  */
 final class SampledCosts {
 

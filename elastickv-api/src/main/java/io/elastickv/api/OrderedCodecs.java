@@ -222,8 +222,9 @@ public final class OrderedCodecs {
     }
 
     /**
-     * Returns a codec for a type that can be converted to the type of another codec. The keys sort like the converted
-     * values. Both functions must be thread-safe, and each function must be the inverse of the other.
+     * Returns a codec that converts each key with {@code toStored} and encodes the converted value with {@code codec}.
+     * The keys sort like the converted values. {@code toStored} and {@code fromStored} must be thread-safe, and each
+     * must be the inverse of the other.
      *
      * <pre>{@code
      * Codec<Year> years = OrderedCodecs.mapped(Year.class, OrderedCodecs.int32(), Year::getValue, Year::of);
@@ -248,8 +249,9 @@ public final class OrderedCodecs {
 
     /**
      * Returns a codec that sorts records by their first component, then by their second component, and so on. A
-     * component may be an enum, another record, or of any type for which this class has a method without parameters.
-     * Components must not be null. Their names are not stored, but their number, types and order must not change.
+     * component may be an enum, another record, or of any type for which {@code OrderedCodecs} has a factory method
+     * without parameters, such as {@link #string()}. Components must not be null. Their names are not stored, but their
+     * number, types and order must not change.
      *
      * @param <R> the type of the records
      * @param type the record class

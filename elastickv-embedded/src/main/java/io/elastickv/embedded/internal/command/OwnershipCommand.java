@@ -200,13 +200,14 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Carries one part of the slots that a merge copies to this shard (ADR 0041). The shard stores each part at once,
-     * but serves the slots only after the last part. The shard first removes the ranges, then removes the keys, and
-     * then stores the entries. Requires cluster version 3.
+     * Carries one part of the data that a merge copies to this shard (ADR 0041). The shard applies each part
+     * immediately, but serves the copied slots only after the last part. To apply a part, the shard deletes
+     * {@code removedRanges}, then deletes {@code removedKeys}, and then stores the entries in {@code data}. Requires
+     * cluster version 3.
      *
-     * <p>The part with the number 0 discards what an earlier attempt has copied. The possible results are those of
-     * {@link AbsorbSlots}. The result is also {@link CommandResult.WrongShard} if the preceding part is missing, or if
-     * a later attempt has started.
+     * <p>Each attempt to copy the slots numbers its parts from 0. Part 0 discards what an earlier attempt has copied.
+     * This command has the same possible results as {@link AbsorbSlots}. In addition, it is rejected with
+     * {@link CommandResult.WrongShard} if the preceding part is missing, or if a later attempt has started.
      *
      * @param number the position of the part in its attempt, starting at 0
      * @param isLast whether this part completes the copy. The source shard must have applied {@link GiveSlots}
@@ -288,10 +289,10 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Deletes the entries of the slots that the shard has handed to another shard. The result is
-     * {@link CommandResult.Done}, even if there is nothing to delete. The {@code epoch} identifies the handover whose
-     * entries are to be deleted. If the shard keeps the entries of a different handover, the result is
-     * {@link CommandResult.WrongShard}.
+     * Deletes the entries that the shard still keeps after handing their slots to another shard. {@code epoch}
+     * identifies that handover. If the entries that the shard keeps belong to a different handover, the result is
+     * {@link CommandResult.WrongShard}. Otherwise the result is {@link CommandResult.Done}, even if there is nothing to
+     * delete.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */

@@ -31,9 +31,10 @@ public sealed interface RangeCommand extends Command.OnSlot {
     }
 
     /**
-     * Asks the leader to delay new transactions in a range, so that a read or a delete of the range gets its turn. The
-     * command changes no entry. The result is {@link CommandResult.Blocked} while a transaction still has a lock in the
-     * range, and {@link CommandResult.Done} otherwise.
+     * Reserves a range of keys: asks the leader to delay new transactions on those keys, so that transactions cannot
+     * keep a read or a delete of the range waiting. The command changes no key or value. The result is
+     * {@link CommandResult.Blocked} while a transaction still has a lock in the range, and {@link CommandResult.Done}
+     * otherwise.
      *
      * @param id a random number that identifies the reservation
      * @param active true to create or renew the reservation, false to end the reservation

@@ -3,13 +3,14 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Marks that a backup from the time {@code millis} is being restored (ADR 0033). The command goes to the shard that
- * owns {@code slot}. The result, {@link CommandResult.Covered}, tells the sender up to which slot the command took
- * effect.
+ * Tells the shard that owns {@code slot} that a backup taken at the time {@code millis} is being restored (ADR 0033).
+ * The result, {@link CommandResult.Covered}, names the last slot of the shard's contiguous slot range that contains
+ * {@code slot}, so that the sender knows which slots the command has covered.
  *
- * <p>If the latest timestamp in the shard's applied log is before {@code millis}, the shard raises its version numbers
- * above all that can have been assigned before {@code millis}. Fencing tokens come from version numbers, so new tokens
- * are then larger than the tokens issued before the backup.
+ * <p>If the latest timestamp in the shard's applied log is before {@code millis}, the shard makes its version numbers
+ * jump ahead. Later writes then get larger version numbers than any write before {@code millis} can have had. The
+ * fencing tokens of locks come from version numbers, so new tokens are also larger than the tokens issued before the
+ * backup.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

@@ -239,10 +239,12 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     /**
-     * Applies a function to a key's value. If no other update of the key is queued on this node, the first attempt
-     * takes no place in the queue, so that a slow function does not delay other callers. That attempt writes only if
-     * the value has not changed since it was read. If the value has changed, or if other updates are already queued,
-     * this update waits for its turn in the queue.
+     * Applies a function to a key's value. Updates that contend for a key on this node wait in a queue and run one
+     * after another. If the key's queue is in use, this update joins it.
+     *
+     * <p>Otherwise the update first runs outside the queue, so that a slow function does not delay other callers. It
+     * writes its result only if the value has not changed since it was read. If the value has changed, the update joins
+     * the queue and runs again.
      */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
         long deadlineNanos = store.deadlineNanos();

@@ -27,9 +27,9 @@ final class MapPages {
     }
 
     /**
-     * Counts the entries by asking all shards in parallel. A shard answers from its counters with a single page. More
-     * pages follow if the shard has been split, or if the answering node runs the previous release, which counts at
-     * most 100,000 entries per page.
+     * Counts the map's entries by asking all shards in parallel. A shard normally answers from its counters in a single
+     * response. Further requests are needed if the shard has been split in the meantime, or if the answering node runs
+     * the previous release, which counts at most 100,000 entries per response.
      */
     CompletableFuture<Long> count() {
         return Futures.all(slotsByShard().stream()

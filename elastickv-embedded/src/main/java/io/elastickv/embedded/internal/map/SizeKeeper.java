@@ -16,15 +16,17 @@ final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
 
     /**
-     * The lower limit for {@link #slack}, the number of entries by which the map may appear to exceed its maximum size
-     * before writers must wait. Every write is assumed to add an entry until the map's entries are counted again. With
-     * a smaller limit, even writers that only replace entries would have to wait for the next count.
+     * The smallest value of {@link #slack}, the number of entries by which the map may appear to exceed its maximum
+     * size before writers must wait. The map can appear larger than it is, because every write is assumed to add an
+     * entry until the entries are counted again. With less slack, even writers that only replace entries would have to
+     * wait for the next count.
      */
     private static final long LEAST_SLACK = 1_000;
 
     /**
-     * The map's entries are counted early once this node may have used one in this many of the free entries. The other
-     * free entries are left for the writes of other nodes, which this node sees only when it counts.
+     * The number of nodes that are assumed to share the map's remaining room. Once this node's writes may have filled
+     * its share of that room, the node counts the map's entries early. The rest of the room is left for other nodes,
+     * whose writes this node notices only when it counts.
      */
     private static final int WRITING_NODES = 8;
 

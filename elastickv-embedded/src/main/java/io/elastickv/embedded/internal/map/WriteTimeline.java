@@ -28,9 +28,9 @@ final class WriteTimeline {
     record Period(int mark, int shard) {}
 
     /**
-     * The versions that the shards had reached at one time. {@code versions[i]} belongs to the shard that owns the slot
-     * range ending at {@code lastSlots[i]}. {@code number} counts the marks that were created before this one,
-     * including those that have been dropped.
+     * A mark, which records the version that each shard had reached at one time. {@code versions[i]} belongs to the
+     * shard that owns the slot range ending at {@code lastSlots[i]}. {@code number} counts the marks that were created
+     * before this one, including those that have been dropped.
      */
     private record Mark(long number, int[] lastSlots, long[] versions) {
         int runOf(int slot) {
@@ -78,8 +78,10 @@ final class WriteTimeline {
 
     /**
      * Appends a mark (a recording of the shards' versions). If there are too many marks, one is dropped, which joins
-     * the time intervals before and after it. To keep recent intervals short, the method drops the mark that gives the
-     * lowest ratio of the joined interval's length to that interval's age.
+     * the time intervals before and after that mark into one interval.
+     *
+     * <p>To choose the mark, the method divides the length of each possible joined interval by that interval's age, and
+     * drops the mark with the lowest result. This keeps recent intervals short and lets old intervals grow.
      */
     private void add(Mark newest) {
         marks.add(newest);

@@ -88,8 +88,9 @@ final class ChangedKeys {
     }
 
     /**
-     * Removes and returns the oldest changed key. Returns null if there is none, and also while a removed interval is
-     * waiting. A key may have been written after its interval was removed, so the interval must be sent first.
+     * Removes and returns the oldest changed key. Returns null if there is none. Also returns null until
+     * {@link #pollRange} has returned all deleted key ranges. A key may have been written after a range that contains
+     * it was deleted, so the deletion must be sent before the key.
      */
     synchronized byte @Nullable [] pollKey() {
         if (keys.isEmpty() || !ranges.isEmpty()) {

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Produces the parts in which a merge copies a range of slots to another shard (ADR 0041).
  *
- * <p>The copy can start while the source shard still serves the slots. It reads the slots once in key order, and reads
- * a key again whenever the key has changed. After the source shard has given the slots away, no key changes any more.
- * The remaining changes and the client sessions then complete the copy.
+ * <p>Copying can start while the source shard still serves the slots. This class reads the slots once in key order, and
+ * reads a key again whenever the key has changed. After the source shard has given the slots away, their keys no longer
+ * change. The last parts of the copy then carry the changes that have not been sent yet and the source shard's client
+ * sessions.
  *
  * <p>One thread at a time may use an instance. Only {@link #close} may be called concurrently.
  */
@@ -56,8 +57,9 @@ public final class ChunkCopy implements AutoCloseable {
     private int parts;
 
     /**
-     * Starts a copy of slots that the shard owns or has given away. Must be called on the apply thread. A store tracks
-     * its changes for only one copy, so an earlier copy of the same slots becomes invalid.
+     * Starts copying slots that the shard owns or has given away. Must be called on the apply thread. The shard's store
+     * can report changed keys to only one {@code ChunkCopy} at a time, so an earlier {@code ChunkCopy} of the same
+     * slots becomes invalid.
      */
     public ChunkCopy(ShardStateMachine machine, CopyId id, Limits limits) {
         this.machine = machine;

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Counting takes a few nanoseconds and never blocks; see {@link SlotCounters}. The thread that requests a reading
  * computes it from the counts without disturbing the counting threads.
  *
- * <p>Only one in seven commands is timed, because reading the clock twice costs more than all other measuring. Typical
- * workloads do not repeat in multiples of seven commands, so the sample does not always hit the same kind of command.
+ * <p>Only one in seven commands is timed, because reading the clock before and after a command costs more than
+ * everything else that this class measures. The interval is seven because typical workloads do not repeat in cycles of
+ * seven commands, so the timed commands are not always of the same kind.
  */
 public final class LoadMeter {
 
@@ -220,8 +221,8 @@ public final class LoadMeter {
         }
         int slot = present.first + most;
         // If one slot carries more than half of the load, the load balancer moves that slot into its own shard, unless
-        // a single key causes the load. The balancer cannot tell these cases apart until the slot's keys have been
-        // counted, so the reading omits the per-slot rates until then.
+        // a single key causes the load. To detect such a key, the balancer needs counts for the slot's individual keys.
+        // Until those counts exist, this meter reports no per-slot rates, so that the balancer does not act too early.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)

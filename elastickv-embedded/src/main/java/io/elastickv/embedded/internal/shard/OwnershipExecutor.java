@@ -163,8 +163,9 @@ final class OwnershipExecutor {
         receiver.discardCopy(present);
         present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
-        // The slots that are handed over stay in the old store, and the slots that this shard keeps move to a new
-        // store. Later commands use only the new store, so they cannot modify the handed-over slots by mistake.
+        // The shard's current store keeps the slots that are handed over, and a new store receives the slots that this
+        // shard still owns. Later commands use only the new store, so they cannot modify the handed-over slots by
+        // mistake.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);
         SlotRanges left = all ? SlotRanges.NONE : owned.from(give.last() + 1);
         machine.replaceState(new AppliedState(
@@ -215,9 +216,9 @@ final class OwnershipExecutor {
 
     /**
      * Makes the version numbers of later writes jump to at least the time {@code millis}, converted to microseconds
-     * since 1970. Version numbers grow by one per log entry, and a log grows by less than one entry per microsecond, so
-     * version numbers never overtake the clock. The new version numbers are therefore larger than all that were
-     * assigned before {@code millis}.
+     * since 1970. This value is larger than every version number that was assigned before {@code millis}, because a
+     * version number never exceeds the current time in microseconds. Between jumps, version numbers grow by one per log
+     * entry, and a log grows by less than one entry per microsecond.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

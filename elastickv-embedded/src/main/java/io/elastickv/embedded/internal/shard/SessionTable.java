@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>When a slot moves to this shard, this shard receives a copy of the client sessions of the slot's previous shard. A
- * client that has not learned of the move may later open a session on the previous shard and then send a command of
- * that session here. This shard adds such an unknown session when its first command arrives (ADR 0014).
+ * <p>When a slot moves from another shard to this shard, this shard receives a copy of the other shard's client
+ * sessions. A client that has not learned of the move may still open a session on the other shard afterwards, and then
+ * send a command of that session here. The session was not in the copy, so this shard adds it when its first command
+ * arrives (ADR 0014).
  *
- * <p>A session is also unknown after it has been closed, either here or by a shard from which this shard received
- * slots. A command of a closed session may already have been applied. This shard therefore rejects the command of an
- * unknown session unless it can rule out that the session was closed.
+ * <p>A session may also be missing from this table because it was closed, either here or by a shard from which this
+ * shard received slots. A command of a closed session may already have been applied. This shard therefore rejects a
+ * command whose session is missing, unless it can rule out that the session was closed.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -222,9 +223,12 @@ final class SessionTable {
      * <p>If both shards know a session, the merged session keeps the command results from both shards. These results
      * never conflict, because each command was applied only by the shard that owned the command's slot.
      *
-     * <p>If one of the two shards does not know a session, that shard may have closed the session and discarded its
-     * results. Keeping the session open could then let a retry be applied a second time. The merge therefore closes the
-     * session if that shard has closed any session whose idle timeout would not have expired yet.
+     * <p>If only one of the two shards knows a session, the other shard may have closed that session and discarded its
+     * results. If the session stayed open, a retry could then be applied a second time.
+     *
+     * <p>The merge therefore checks whether the shard that lacks the session has closed any session early, meaning that
+     * the closed session's idle timeout would still not have expired. If so, the merge closes the session that only one
+     * shard knows.
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */

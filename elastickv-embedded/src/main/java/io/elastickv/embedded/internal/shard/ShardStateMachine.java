@@ -63,9 +63,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // Limits the memory in which a copy-on-write view of the state keeps the old versions of modified entries.
-            // The limit starts at a small part of the heap, because a backup opens a view of every shard at once. A
-            // view that exceeds the limit fails, and the limit doubles for the next view, up to a quarter of the heap.
+            // While a copy-on-write view of the state is open, it keeps the old versions of modified entries in memory.
+            // A view fails if those versions exceed this limit. The limit starts at a small part of the heap, because a
+            // backup opens a view of every shard at once. Each time a view exceeds the limit, the limit doubles for the
+            // next view, up to a quarter of the heap.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -236,10 +237,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns the shards that were split off from this shard and can so far be recovered only by replaying the split
-     * from this shard's log. While the set is not empty, the log entries of those splits must be preserved. This
-     * replica's data must therefore not be deleted. A checkpoint taken after one of those splits must not take effect
-     * either, because recovery would then skip the split. May be called from any thread.
+     * Returns the shards that were split off from this shard and cannot yet be recovered on their own. After a crash,
+     * such a shard can be recovered only by replaying its split from this shard's log. May be called from any thread.
+     *
+     * <p>While the set is not empty, this replica's data, which includes that log, must not be deleted. A checkpoint of
+     * this shard that was taken after one of those splits must not take effect either, because recovery would start
+     * from the checkpoint and skip the split.
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
@@ -386,9 +389,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns whether the leader should propose a {@link Command.LimitSessions}. The command is needed if the shard's
-     * limits for client sessions differ from {@code limits}. It is also needed if sessions have been idle for too long
-     * and no write has closed them yet, because applying the command closes them. Must be called on the apply thread.
+     * Returns whether the leader should propose a {@link Command.LimitSessions}, which sets the shard's limits for
+     * client sessions and also closes the sessions that have been idle for too long. The result is true if the shard's
+     * limits differ from {@code limits}, or if such an idle session is still open. Must be called on the apply thread.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -422,18 +425,20 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // The chunk carries the current log time (the shard's replicated clock), not the time at which the slots were
-        // handed over. Client sessions may have been closed since the handover, and the time in the chunk must not be
-        // earlier than the moment that the chunk's list of sessions describes.
+        // The returned data includes a list of client sessions and a log time (the shard's replicated clock). That time
+        // must not be earlier than the moment at which the list was taken. The time at which the slots were handed over
+        // could be too early, because sessions may have been closed since, so the current log time is used.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
     }
 
     /**
-     * Returns the last slot of the longest range that starts at the shard's lowest slot and stays within the limits. If
-     * the lowest slot alone exceeds a limit, the result is that slot minus one. If the shard owns no slots, the result
-     * is -1. Reads only counters, and may be called from any thread.
+     * Finds the longest range of slots that starts at the shard's lowest slot and holds at most {@code maxBytes} bytes
+     * and {@code maxEntries} entries. Returns the number of the range's last slot.
+     *
+     * <p>If even the lowest slot holds too much, the result is that slot's number minus one. If the shard owns no
+     * slots, the result is -1. This method reads counters instead of entries, and may be called from any thread.
      */
     public int measure(long maxBytes, long maxEntries) {
         return read(present -> present.owned.isEmpty()

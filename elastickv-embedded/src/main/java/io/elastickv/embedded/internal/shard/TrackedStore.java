@@ -18,9 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a shard's store to support the copying of slots in a merge (ADR 0041). On the source shard, the wrapper records
- * which keys change during the copy. On the target shard, the wrapper protects the copied entries from {@link #clear}.
- * Every write of the shard passes through the wrapper, so no command can bypass it.
+ * Wraps a shard's store so that a merge can copy slots from one shard (the source) to another (the target); see ADR
+ * 0041. On the source, the wrapper records which keys change during the copy. On the target, the wrapper keeps
+ * {@link #clear} from deleting the entries that have been copied so far. Every write of the shard passes through the
+ * wrapper, so no command can bypass it.
  */
 final class TrackedStore implements ShardStore {
 

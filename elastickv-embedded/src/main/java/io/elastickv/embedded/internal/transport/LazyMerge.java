@@ -18,9 +18,9 @@ import org.jgroups.protocols.MERGE3;
 final class LazyMerge extends MERGE3 {
 
     /**
-     * The number of scheduled searches for other JGroups views that run after each sign that such a view exists. One
-     * search may not be enough, because the node that coordinates the merge must hear from all views between two of its
-     * periodic checks.
+     * After each sign that some nodes have a different JGroups membership view, this many of the periodic searches for
+     * other views run without being skipped. One search may not be enough, because the node that coordinates the merge
+     * of the views must hear from all of them between two of its periodic checks.
      */
     private static final int SEARCHES = 3;
 

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>When a command needs data that has not been read from the store yet, the command fails and the missing data is
  * recorded in {@link #neededReads()}. The transaction then reads that data and runs its commands again.
  *
- * <p>All commands of a transaction see the same current time. The Redis adapter's clock may differ from the store's
- * clock, so this class uses the store's time if it can. It can only after the transaction has read a key with an
- * expiry: the store's time is that key's expiry time minus its remaining time to live.
+ * <p>All commands of a transaction see the same current time. That time comes from the store's clock if possible, and
+ * otherwise from the Redis adapter's clock, which may differ. The store's time is known only if the transaction has
+ * read a key that has an expiry. It is computed as that key's expiry time minus the key's remaining time to live.
  *
  * <p>If a command writes a key with an absolute expiry time, the store makes the final decision on whether that time
  * has already passed.
@@ -78,9 +78,10 @@ final class Overlay {
     private final Map<Bytes, Optional<Entry>> written = new LinkedHashMap<>();
 
     /**
-     * Maps each estimated expiry time that a command has been given to the time to live behind the estimate. A time to
-     * live that this transaction sets starts only at the commit, so a command that reads the key receives an estimated
-     * absolute time. If the command copies that time to another key, the other key gets the time to live from this map.
+     * Maps estimated expiry times to the times to live from which they were computed. A time to live that this
+     * transaction sets on a key starts only at the commit. A command that reads the key before the commit therefore
+     * receives an estimated expiry time. If the command copies that estimate to another key, this map is used to give
+     * the other key the original time to live instead.
      */
     private final Map<Long, Expiry> relativeExpiries = new HashMap<>();
 
@@ -260,8 +261,8 @@ final class Overlay {
 
     /**
      * Converts an entry to a {@code VersionedValue}, which can only hold an absolute expiry time. If the entry has a
-     * relative expiry (a time to live), the result contains an estimated absolute time. An inexact estimate is never
-     * stored: if a command writes it to a key, {@link #original} first converts it back to the time to live.
+     * time to live instead, the result contains an estimate of the absolute time. The estimate never reaches the store:
+     * if a command sets it as a key's expiry, {@link #original} first converts it back to the time to live.
      */
     private VersionedValue versioned(Entry entry) {
         Optional<Instant> expiresAt;

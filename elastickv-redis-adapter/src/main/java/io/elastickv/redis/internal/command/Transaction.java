@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Transaction implements Handler {
 
     /**
-     * The limit on the total size of the values that the commands write in one execution of the transaction. Most of
-     * the work consists of copying those values, which takes at most about a second at this limit.
+     * The maximum total size of the values that a transaction's commands may write in one attempt. Running the commands
+     * consists mostly of copying those values, and copying this many bytes takes at most about a second.
      */
     private static final long MAX_WRITTEN_BYTES = 1L << 30;
 

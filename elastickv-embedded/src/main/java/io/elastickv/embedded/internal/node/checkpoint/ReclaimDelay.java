@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 /**
- * The time to wait before disk space is reclaimed. The delay is short at first, so that the space of deleted data is
- * released promptly. It doubles each time space is reclaimed, so that a workload that fills and drains a queue again
- * and again causes few extra checkpoints. This class is not thread-safe.
+ * The time to wait before reclaiming disk space, which can take extra checkpoints. The delay is short at first, so that
+ * the space of deleted data is released promptly. It doubles each time space is reclaimed, so that a workload that
+ * fills and drains a queue again and again causes few such checkpoints. This class is not thread-safe.
  */
 final class ReclaimDelay {
 

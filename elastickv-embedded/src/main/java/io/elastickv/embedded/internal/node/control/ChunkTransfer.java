@@ -14,14 +14,15 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves one merge chunk, which is a range of slots of any size, from this node's replica of the source shard to the
- * target shard (ADR 0041). The transfer copies the slots while the source shard still serves them, then makes the
- * source shard give the slots away, and finally sends what has changed in between. If the slots have already been given
- * away, the transfer only copies them.
+ * Moves a range of slots of any size (a merge chunk) from this node's replica of the source shard to the target shard
+ * (ADR 0041). The transfer first copies the slots while the source shard still serves them. It then makes the source
+ * shard give up the slots, and finally sends the changes that were made during the copy. If the source shard has given
+ * up the slots before the transfer starts, the transfer only copies them.
  *
- * <p>One part is in flight at a time, and a part is repeated until the target shard has applied it. The transfer
- * therefore survives a change of the target shard's leader. It also continues if this node loses the leadership of the
- * source shard, because a follower applies the same changes. All methods run on the source shard's event loop.
+ * <p>The data is sent in parts. One part is in flight at a time, and it is sent again until the target shard has
+ * applied it. The transfer therefore survives a change of the target shard's leader. The transfer also continues if
+ * this node loses the leadership of the source shard, because as a follower the node still applies every write to the
+ * slots. All methods run on the source shard's event loop.
  */
 final class ChunkTransfer {
 

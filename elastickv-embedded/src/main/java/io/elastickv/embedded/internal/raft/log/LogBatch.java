@@ -117,9 +117,9 @@ public final class LogBatch {
      * entries. The last compacted index is called the base. The group's commit index is raised to at least
      * {@code index}. The record has no effect if the log is already compacted up to {@code index}.
      *
-     * <p>If the log contains an entry at {@code index} whose term is {@code term}, the later entries are kept. If it
-     * does not, the checkpoint must have come from another replica. All entries are then discarded, and the log
-     * continues after {@code index}.
+     * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. If the log contains an
+     * entry with that index and term, the later entries are kept. If it does not, the checkpoint must have come from
+     * another replica. All entries are then discarded, and the log continues after {@code index}.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);

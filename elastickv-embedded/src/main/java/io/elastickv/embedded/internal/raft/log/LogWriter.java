@@ -65,9 +65,9 @@ final class LogWriter implements Runnable {
     private final HeapShortage shortage;
 
     /**
-     * Whether {@link #step} is writing batches, which happens only if the log runs without threads for a simulation.
-     * The flag lets this class detect that it is being called from a batch's completion callback, in the middle of a
-     * write.
+     * Whether a call of {@link #step} is in progress. That method writes batches only in a simulation, where the log
+     * runs without threads. A batch's completion callback may call back into this class in the middle of such a write,
+     * and the flag lets this class detect that.
      */
     private boolean passing;
 

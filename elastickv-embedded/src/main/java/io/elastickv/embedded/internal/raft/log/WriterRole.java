@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * atomic reference when it releases the role, and the next holder reads that reference, which establishes a
  * happens-before relationship.
  *
- * <p>Work is never overlooked, even if thread A queues it just as thread B releases the role. A queues the work and
- * then calls {@link #wake}. B calls {@link #release} and then checks the queue. Each thread thus performs a volatile
- * write before a volatile read, so at least one sees the other's write. Either A sees that the role is free and wakes
- * the writer thread, or B sees the queued work.
+ * <p>Queued work is never overlooked, even if thread A queues it just as thread B releases the writer role (the right
+ * to write to the log). A queues the work and then calls {@link #wake}. B calls {@link #release} and then checks the
+ * queue. Each thread thus performs a volatile write before a volatile read, so at least one sees the other's write.
+ * Either A sees that the role is free and wakes the writer thread, or B sees the queued work.
  */
 final class WriterRole {
 
