@@ -28,8 +28,9 @@ import java.util.stream.IntStream;
 /**
  * Measures the rows of the {@code storage} command for one engine and one number of entries.
  *
- * <p>Code that has not been compiled yet would make a small store look expensive, and so hide a cost that grows with
- * the store. The measurement therefore follows a warm-up on another node, and each row reports its cheapest round.
+ * <p>Code that the JIT has not compiled yet adds a fixed cost, which raises the cost per item most in a small store.
+ * That could hide a cost per item that grows with the size of the store. The benchmark therefore first warms up the JVM
+ * on a throwaway node. It then repeats each measurement and reports the lowest cost.
  */
 final class StorageRun {
 

@@ -273,9 +273,9 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * Whether a transaction has committed or aborted. Both flags are false if the transaction is undecided. Each
-     * transaction's decision is stored in one slot. {@code millis} is the time of the lookup according to the
-     * timestamps in the log of the shard that owns this slot.
+     * The result of looking up whether a transaction has committed or aborted. Both flags are false if the transaction
+     * is undecided. {@code millis} is the time of the lookup. It comes from the timestamps in the Raft log of the shard
+     * that stores the transaction's outcome.
      */
     record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
 

@@ -42,9 +42,10 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
                 List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
 
         /**
-         * The outcome of a query for changes to watched keys. Only with {@code NEWS} and {@code NOTHING_NEW} does the
-         * result contain the list of changes and the positions from which the next query continues. After
-         * {@code UNWATCHED}, the caller must register its watch on the keys with a {@link WatchCommand}.
+         * The outcome of a query for changes to watched keys. If the status is {@code NEWS} or {@code NOTHING_NEW}, the
+         * result contains a list of changes, which may be empty, and the positions from which the next query continues.
+         * With any other status, it contains neither. If the status is {@code UNWATCHED}, the caller must register its
+         * watch on the keys with a {@link WatchCommand}.
          */
         public enum Status {
             NEWS,

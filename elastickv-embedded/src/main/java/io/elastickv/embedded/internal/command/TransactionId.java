@@ -15,8 +15,8 @@ import io.elastickv.embedded.internal.codec.Writable;
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
-     * One attempt to run a transaction uses several IDs: the ID of its commit differs from the IDs of the locks that it
-     * takes before the commit. The {@code random} values of these IDs may differ only in this number of lowest bits.
+     * The number of low bits of the {@code random} field that may differ between the IDs of one transaction attempt. An
+     * attempt has several IDs, because its commit uses a different ID than the locks that it takes before the commit.
      */
     public static final int PART_BITS = 12;
 

@@ -71,10 +71,11 @@ final class AgeSample {
     }
 
     /**
-     * Returns a predicate that accepts approximately the {@code count} oldest of {@code size} entries. For writes on
-     * different shards, the order is known only if they fall into different time intervals of the
-     * {@link WriteTimeline}. If {@code count} covers only part of an interval, the predicate accepts the same fraction
-     * of each shard's writes in that interval, oldest first.
+     * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
+     *
+     * <p>The {@link WriteTimeline} divides time into intervals. Within one interval, the order of writes is known for
+     * each shard, but not across shards. If only some entries of an interval are needed to reach {@code count}, the
+     * predicate takes the same fraction of that interval's entries from each shard, oldest first.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

@@ -29,12 +29,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Removes the oldest entries of a map that exceeds its maximum number of entries, until 90 % of that maximum remain. A
- * run first samples the ages of the entries and chooses one age limit for the whole map. The run then lists the keys
- * and deletes the entries that are older than the limit.
+ * Removes the oldest entries of a map that exceeds its maximum number of entries, until 90 % of that maximum remain.
+ * Each eviction first samples the ages of the entries and chooses one age limit for the whole map. It then lists the
+ * keys and deletes the entries that are older than the age limit.
  *
- * <p>The shards have no index by age, so a run must list the keys to find the old entries. Because every run removes at
- * least a tenth of the map, eviction lists a constant number of keys for each entry that it removes.
+ * <p>The shards have no index by age, so each eviction must list the map's keys to find the old entries. Each eviction
+ * also removes at least a tenth of the entries. The number of keys listed per removed entry is therefore bounded by a
+ * constant, however large the map is.
  *
  * <p>A call must not start until the future of the previous call has completed.
  */
@@ -98,8 +99,10 @@ final class Eviction {
     }
 
     /**
-     * Samples the ages of the entries. Keys without hash tags are spread evenly over the slots, so the first few slots
-     * of each shard are a random sample. The other slots are read only if the keys turn out to be spread unevenly.
+     * Samples the ages of the entries, starting with the first few slots of each shard. These slots are normally a
+     * random sample, because hashing spreads the keys evenly over all slots. However, keys with the same hash tag (the
+     * part of a key in braces) share one slot. If the keys turn out to be spread unevenly, the other slots are read
+     * too.
      */
     private CompletableFuture<AgeSample> sample(long size) {
         double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));

@@ -13,9 +13,10 @@ import java.util.Objects;
  * Encodes the key of a partitioned map as the partition key in braces, followed by the sort key. The braces make the
  * partition key the hash tag.
  *
- * <p>A hash tag ends at the first closing brace and must not be empty. In the partition key, the closing brace and the
- * percent sign are therefore percent-encoded, and an empty partition key is written as a single percent sign. No
- * partition's prefix is thus the beginning of another partition's prefix.
+ * <p>The hash tag, which is the partition key in braces at the start of an encoded key, ends at the first closing brace
+ * and must not be empty. Closing braces and percent signs in the partition key are therefore percent-encoded, and an
+ * empty partition key is written as a single percent sign. Since the first closing brace always ends the partition key,
+ * a search for one partition's prefix never matches the keys of another partition.
  */
 record PartitionKeyCodec<P, S>(Codec<P> partitionKeys, Codec<S> sortKeys) implements Codec<PartitionedMap.Key<P, S>> {
 

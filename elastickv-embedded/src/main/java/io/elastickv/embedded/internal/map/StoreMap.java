@@ -73,9 +73,10 @@ public sealed class StoreMap<K, V> implements DistributedMap<K, V> permits Store
     }
 
     /**
-     * Tells the map's eviction about writes that may have added entries. The returned future completes when eviction
-     * has made enough room for further writes. So that the caller still meets its deadline, the future completes at the
-     * latest after half of the remaining time. The future completes on the same executor as the futures of {@code by}.
+     * Reports writes that may have added entries, so that a map with a size limit can evict old entries. The returned
+     * future completes with true when there is enough room for further writes. If half of the time until
+     * {@code deadlineNanos} passes first, the future completes with false, so that the caller can still meet its
+     * deadline. The future completes on the same executor as the futures of the store {@code by}.
      */
     public CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos) {
         if (bound == null) {

@@ -126,9 +126,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns how much data the node can store. The caller uses the result to decide how much memory may hold past
-     * changes for watchers. The positions of these changes are indexed on the heap, so the heap size limits the result
-     * even with off-heap storage.
+     * Returns the node's memory capacity, from which the caller calculates how much memory may hold past changes for
+     * watchers. The result is the node's memory limit, but at most the heap size. The heap size matters even with
+     * off-heap storage, because the index of the past changes is on the heap.
      */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, heapBytes);

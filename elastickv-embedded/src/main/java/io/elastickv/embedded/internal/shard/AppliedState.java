@@ -6,9 +6,8 @@ import io.elastickv.embedded.internal.system.SystemState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's complete state for as long as the shard owns the same slots. A change of slot ownership creates a new
- * instance, and installing a checkpoint replaces the instance. Only the apply thread modifies the state; any thread may
- * read it.
+ * A shard's complete state. The shard replaces this object with a new one when it gains or loses slots, and when it
+ * installs a checkpoint. Only the thread that applies the shard's commands modifies the state; any thread may read it.
  */
 final class AppliedState {
 

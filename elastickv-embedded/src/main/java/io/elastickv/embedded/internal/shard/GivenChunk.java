@@ -25,8 +25,8 @@ record GivenChunk(GivenSlots slots, TrackedStore store) {
     }
 
     /**
-     * Reads all entries of the handed-over slots by scanning the whole {@code store}. Returns the entries, together
-     * with the given log time and client sessions, in the form that is sent to the shard that takes over the slots. May
+     * Reads from {@code store} all entries of the slots that this shard hands over in a merge. Returns the entries,
+     * together with {@code logTimeMillis} and the client sessions, in the form that is sent to the receiving shard. May
      * be called from any thread.
      */
     MergeChunk read(long logTimeMillis, List<MergeChunk.Session> sessions) {

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers a {@link RangeQuery}, on any thread.
  *
- * <p>A query in one slot is linearizable. The query reads the entries, the log time and the locks of transactions
- * during a single read of the slot. A transaction releases its locks only after its writes are visible, so the query
- * finds either the locks or the writes.
+ * <p>A query in one slot is linearizable. It reads three things while the slot cannot be modified: the entries, the
+ * shard's time (the largest timestamp of the applied commands) and the key locks of transactions. A committing
+ * transaction releases its key locks only after its writes are visible. The query therefore either sees the
+ * transaction's writes, or finds a key lock and reports that it is blocked.
  */
 final class RangeQueries {
 

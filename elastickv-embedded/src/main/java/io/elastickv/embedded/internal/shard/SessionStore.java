@@ -134,9 +134,9 @@ final class SessionStore {
     }
 
     /**
-     * Limits the memory of the retained command results that contain values from the store. Replaces the oldest such
-     * results with {@code instead}, until the remaining values take at most {@code maxBytes} or only one such result is
-     * left.
+     * Limits the memory of the command results that are kept for retries and contain stored values, such as a key's
+     * previous value. Replaces these results, oldest first, with the placeholder {@code instead}. Stops when the
+     * remaining values take at most {@code maxBytes}, or when only one result with values is left.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
@@ -183,9 +183,10 @@ final class SessionStore {
     }
 
     /**
-     * Raises {@link #lastClosedMillis} to {@code lastUseMillis}, the time of the last use of a closed session that this
-     * store does not hold. The shard uses that time to avoid mistaking a late command of a closed session for the first
-     * command of a new session.
+     * Takes into account a closed client session that this store does not hold, such as one from a shard that is merged
+     * into this shard. Raises {@link #lastClosedMillis}, the latest time at which any closed session was used, to at
+     * least {@code lastUseMillis}. The shard needs that time to tell a delayed command of a closed session from the
+     * first command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);

@@ -6,10 +6,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Monotonic read and write counters for a range of slots. The thread that applies the shard's commands (the apply
- * thread) counts in its own arrays without atomic instructions. Every other thread uses its ID to select one of a few
- * shared arrays, called stripes, so that two threads that read the same slot rarely contend for a cache line. A stripe
- * is allocated on first use, and most shards never need one.
+ * Counts the reads and writes of each slot in a range. The counts only grow. The thread that applies the shard's
+ * commands (the apply thread) counts in its own arrays without atomic instructions.
+ *
+ * <p>All other threads count their reads in a few shared arrays, called stripes. A thread's ID selects its stripe, so
+ * two threads that read the same slot rarely contend for a cache line. A stripe is allocated on first use, because most
+ * shards count reads only on the apply thread.
  *
  * <p>A shard split copies thousands of counters while requests wait. Splits are rare, so the JIT has probably not
  * compiled that code, and a loop would be slow. The counters are therefore copied with bulk array copies.

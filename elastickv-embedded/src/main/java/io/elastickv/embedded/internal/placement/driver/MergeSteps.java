@@ -205,8 +205,9 @@ final class MergeSteps implements Steps {
     /**
      * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
      *
-     * <p>This check detects a move that succeeded but whose response was lost. Retrying the move is not enough: the
-     * request goes to the source shard, and requests are no longer routed to that shard once its last slots have moved.
+     * <p>This check detects that the slots have moved although the response to the move request was lost. A retry
+     * cannot always find that out. The request is addressed to the shard that gives up the slots, and once that shard
+     * has no slots left, no request is routed to it.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());

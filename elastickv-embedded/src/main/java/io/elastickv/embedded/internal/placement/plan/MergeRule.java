@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Merges adjacent shards that have both been cold (almost idle) for a long time.
  *
  * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
- * same replica nodes are handled first. For any other pair, the rule first moves the smaller shard's replicas, one at a
- * time, to the nodes of the larger shard, and then transfers the smaller shard's leadership. The rules that run later
- * in the planning pass leave both shards alone in the meantime.
+ * same replica nodes are handled first. For any other pair, this class first moves the smaller shard's replicas, one at
+ * a time, to the nodes of the larger shard. It then transfers the smaller shard's leadership to the node that leads the
+ * larger shard. In the meantime, the placement rules that run after this class do not change either shard.
  */
 final class MergeRule {
 

@@ -9,11 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group commit, which makes several batches durable together. The batches are written as one unit, called a frame,
- * and are synced once. Their records are then made visible in their groups' logs, and their completion callbacks are
- * called in order. If the heap is full, {@link #run} throws an {@link OutOfMemoryError}, and the next call resumes at
- * the same step. Only the thread that holds the {@link WriterRole} may use this class, unless a method states
- * otherwise.
+ * Makes several batches of log records durable together (a group commit). The batches are written as one unit, called a
+ * frame, and are synced once. Each record is then made visible in the log of its Raft group, and the batches'
+ * completion callbacks are called in order.
+ *
+ * <p>If the heap is full, {@link #run} throws an {@link OutOfMemoryError}, and the next call resumes at the step that
+ * failed. Only the thread that holds the right to write to the log (the {@link WriterRole}) may use this class, unless
+ * a method states otherwise.
  */
 final class GroupCommit {
 

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * to disk together. {@link #accept} validates the records before the write, and {@link #publish} makes them visible
  * once they are durable.
  *
- * <p>Both methods throw an {@link OutOfMemoryError} if the heap is full. Calling the method again with the same frame
- * resumes at the record that failed. Only the thread that holds the right to write to the log (the {@link WriterRole})
- * may use this class.
+ * <p>{@link #accept} and {@link #publish} throw an {@link OutOfMemoryError} if the heap is full. Calling the method
+ * again with the same frame resumes at the record that failed. Only the thread that holds the right to write to the log
+ * (the {@link WriterRole}) may use this class.
  */
 final class GroupPublisher {
 

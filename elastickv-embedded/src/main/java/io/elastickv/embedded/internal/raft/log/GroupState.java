@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
  * this index, the group is called <em>unanchored</em>.
  *
- * <p>The entries of an unanchored group may start at any index and may skip indexes. Skipped entries were in freed
- * segments, and a segment is freed only after its entries have been compacted. All entries before such a gap must
- * therefore have been compacted too. At the end of the replay, {@link #settle} checks that no entry after the compacted
- * range is missing.
+ * <p>Until the replay knows how far the group's log was compacted, the entries that it finds may start at any index and
+ * may skip indexes. The skipped entries were in segment files that have been freed, and a file is freed only after its
+ * entries have been compacted. Compaction always covers a prefix of the log, so all entries before the skipped ones
+ * have been compacted too. At the end of the replay, {@link #settle} checks that no uncompacted entry is missing.
  *
  * <p>This class is not thread-safe.
  */
@@ -37,9 +37,9 @@ final class GroupState {
     long baseTerm;
 
     /**
-     * The index of the first entry, which normally follows the last compacted entry ({@code base + 1}). The index can
-     * differ during a replay that starts in the middle of the log, until the replay finds the record that states how
-     * far the log was compacted.
+     * The index of the first entry. Normally this is {@code base + 1}, the index after the last compacted entry. If the
+     * oldest log files have been freed, the replay at startup begins in the middle of the log. This field can then have
+     * another value until the replay finds the record that states how far the log was compacted.
      */
     long firstIndex;
 
@@ -164,9 +164,10 @@ final class GroupState {
     }
 
     /**
-     * Returns whether a record that compacts the log up to {@code index}, an entry of term {@code term}, conflicts with
-     * the known entries or with the previous compaction. This check applies only if the record keeps the entries after
-     * {@code index}, because the record must then fit those entries.
+     * Checks a record which states that the log is compacted up to the entry with the given {@code index} and
+     * {@code term}. Returns whether the record conflicts with the known entries or with the previous compaction. Call
+     * this method only for a record that keeps the entries after {@code index}. A record that discards all entries need
+     * not match them.
      */
     private boolean contradicts(long index, long term) {
         if (index == base) {

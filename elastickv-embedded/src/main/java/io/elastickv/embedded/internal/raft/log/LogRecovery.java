@@ -28,14 +28,15 @@ import org.slf4j.LoggerFactory;
  *       number that differs for each use of a file.
  * </ul>
  *
- * <p>With {@link Durability#MEMORY}, most frames are not synced, so a valid frame does not prove that the earlier
- * frames were durable. A frame for which they were durable is marked as a <em>barrier</em>. If only the process has
- * crashed, the operating system still has all writes, so recovery ignores these marks and works as with synced frames.
+ * <p>With {@link Durability#MEMORY}, most frames (batches of records) are not synced, so a valid frame does not prove
+ * that the earlier frames were durable. A frame that is written when all earlier frames are durable carries a mark and
+ * is called a <em>barrier</em>. Recovery needs these marks only after a crash of the operating system. If only the
+ * process has crashed, the operating system still has all writes, so recovery works as if every frame had been synced.
  *
- * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced frame may be missing.
- * Recovery then marks all groups as having possibly lost acknowledged entries. If a later frame is marked as having
- * been written after a sync, unreadable data before that frame counts as corrupt. Without such a frame, the log is cut
- * off at the unreadable data.
+ * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced frame (batch of
+ * records) may be missing. Recovery then records for every Raft group that acknowledged entries may have been lost.
+ * When recovery meets unreadable data, it looks for a later frame whose mark states that all earlier frames were
+ * durable. If there is one, the log is corrupt. Otherwise, the log is cut off at the unreadable data.
  */
 final class LogRecovery {
 
@@ -204,17 +205,17 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // In a reused file, the remains of an interrupted write cannot be told from the file's old contents, so
-            // they cannot be erased. If a second write at the same offset were interrupted too, the records of the two
-            // writes could be confused. Unless the log was closed cleanly, the writer therefore stops using a reused
-            // file and continues in a new segment.
+            // Recovery normally erases the remains of an interrupted write. In a reused file, it cannot find those
+            // remains, because they look like the file's old contents. If a second write at the same offset were
+            // interrupted too, the records of the two writes could be confused. So if the last segment is a reused file
+            // and the log was not closed cleanly, the writer continues in a new segment.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
             }
-            // The recovered data must be durable, but it may still be only in the page cache. After a failed sync, the
-            // operating system may even consider those pages clean. The data is therefore written again before the
-            // sync.
+            // The recovered data must be durable, but it may still be only in the page cache. If an earlier sync
+            // failed, the operating system may even treat the cached pages as already written, and a new sync would
+            // skip them. The data is therefore written again before it is synced.
             rewrite(file, 0, LogFormat.SEGMENT_HEADER_BYTES);
             rewrite(file, lastBarrier, at);
             file.force(true);

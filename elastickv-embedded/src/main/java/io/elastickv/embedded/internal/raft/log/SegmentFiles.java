@@ -283,8 +283,9 @@ final class SegmentFiles {
     }
 
     /**
-     * Creates a small spare file for the segment {@code sequence}, and returns false if that is not possible. A caller
-     * that does not need the segment can thus give up on a full disk, whereas a failure of {@link #create} is fatal.
+     * Creates a small file that can later become the log segment with the number {@code sequence}. Returns false if the
+     * file cannot be written, for example because the disk is full. The caller can then continue in the current
+     * segment. In contrast, a failure of {@link #create} is fatal to the log.
      */
     boolean allocateSpare(long sequence) {
         Path spare = options.directory().resolve(LogFormat.spareName(sequence));

@@ -192,9 +192,10 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // Append a record which states that another segment follows, so that recovery can detect the loss of
-                // the next segment. Recovery reads this record only in that case. Otherwise, it stops at the end offset
-                // stored in the next segment's header, which is just before this record.
+                // Append a record which states that another segment follows. If the next segment's file is lost,
+                // recovery reads this record and detects the loss. If the file exists, recovery never reads this
+                // record: the next segment's header tells recovery to stop reading the current segment just before the
+                // record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());
