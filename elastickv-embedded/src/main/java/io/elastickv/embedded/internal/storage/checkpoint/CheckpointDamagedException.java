@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 
 import java.io.IOException;
 
-/** A file of a checkpoint is not what was written: the checkpoint cannot be used, another one or a peer's may be. */
+/**
+ * Signals that a checkpoint file is missing or corrupt. The checkpoint cannot be used, but the replica may be able to
+ * recover from another checkpoint or from another replica's snapshot.
+ */
 public final class CheckpointDamagedException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -10,18 +13,18 @@ public final class CheckpointDamagedException extends IOException {
     private final String file;
     private final long offset;
 
-    CheckpointDamagedException(String file, long offset, String what) {
-        super("checkpoint file " + file + ", offset " + offset + ": " + what);
+    CheckpointDamagedException(String file, long offset, String problem) {
+        super("checkpoint file " + file + ", offset " + offset + ": " + problem);
         this.file = file;
         this.offset = offset;
     }
 
-    /** The path of the file. */
+    /** Returns the path of the damaged file. */
     public String file() {
         return file;
     }
 
-    /** Where in the file, in bytes. */
+    /** Returns the byte offset in the file at which the damage was detected. */
     public long offset() {
         return offset;
     }

@@ -13,21 +13,30 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of one replica of a group. Files get a new number each and are never changed; a checkpoint exists
- * from the moment its manifest has its name. Thread-safe; all methods but the getters block on files.
+ * The directory that stores the checkpoints of one replica. A checkpoint consists of a manifest and data files. Each
+ * data file gets a new number and is never modified once it is complete. A checkpoint exists as soon as its manifest
+ * has been renamed to its final name.
+ *
+ * <p>This class is thread-safe. Except for the getters, its methods may block on file I/O.
  */
 public final class CheckpointDirectory {
 
-    /** Small enough for a message, large enough for a disk. */
-    private static final int PIECE_BYTES = 256 * 1024;
+    /**
+     * The default size of a snapshot chunk. A chunk is small enough for one network message and large enough for
+     * efficient disk access.
+     */
+    private static final int CHUNK_BYTES = 256 * 1024;
 
-    /** Keeps the files of a checkpoint. */
+    /** A handle that protects the files of a checkpoint from deletion. */
     public interface Hold extends AutoCloseable {
 
-        /** What is held. */
+        /** Returns the manifest of the protected checkpoint. */
         CheckpointManifest manifest();
 
-        /** Lets them go; the next {@link CheckpointDirectory#retain} deletes them. Idempotent; does not block. */
+        /**
+         * Releases the files, so that the next call of {@link CheckpointDirectory#retain} may delete them. This method
+         * is idempotent and performs no I/O.
+         */
         @Override
         void close();
     }
@@ -35,68 +44,72 @@ public final class CheckpointDirectory {
     private final NodeFiles files;
     private final Path directory;
     private final int groupId;
-    private final CheckpointCatalog catalog;
+    private final CheckpointInventory inventory;
     private @Nullable StagedCheckpoint staged;
 
     private CheckpointDirectory(NodeFiles files, Path directory, int groupId) {
         this.files = files;
         this.directory = directory;
         this.groupId = groupId;
-        this.catalog = new CheckpointCatalog(files, directory, groupId);
+        this.inventory = new CheckpointInventory(files, directory, groupId);
     }
 
     /**
-     * Opens, and makes it if it is missing. Removes what an unfinished write or transfer left behind, unless a manifest
-     * is damaged. Does not read more than the manifests and the lengths of the files.
+     * Opens a checkpoint directory, and creates the directory if it is missing. Deletes the data files that an
+     * unfinished write or transfer left behind, unless a checkpoint is damaged. Reads only the manifests and the
+     * lengths of the data files. A damaged manifest does not cause an exception, but is reported by {@link #damaged}.
      *
-     * @throws IOException if the files cannot be listed or read, or a newer version of the software wrote one; a
-     *     damaged manifest is no reason, see {@link #damaged}
+     * @throws IOException if the files cannot be listed or read, or if a newer release wrote one of the manifests
      */
     public static CheckpointDirectory open(NodeFiles files, Path directory, int groupId) throws IOException {
         CheckpointDirectory opened = new CheckpointDirectory(files, directory, groupId);
-        opened.catalog.open();
+        opened.inventory.open();
         return opened;
     }
 
     /**
-     * One that is not there yet: it is made when the first checkpoint is written or received, as making it waits for
-     * the disk.
+     * Returns an instance for a directory that does not exist yet. Creating a directory waits for a disk sync, so the
+     * creation is deferred until the first checkpoint is written or received.
      *
-     * @return null if it is there
+     * @return the new instance, or null if the directory already exists
      */
     public static @Nullable CheckpointDirectory yetToBeMade(NodeFiles files, Path directory, int groupId)
             throws IOException {
         return files.exists(directory) ? null : new CheckpointDirectory(files, directory, groupId);
     }
 
-    /** The checkpoints that are complete as far as is known, newest first. */
+    /** Returns the checkpoints in which no damage has been found, newest first. */
     public List<CheckpointManifest> manifests() {
-        return catalog.manifests();
-    }
-
-    /** What was found damaged, for messages: file, offset, what. */
-    public List<String> damaged() {
-        return catalog.damaged();
+        return inventory.manifests();
     }
 
     /**
-     * Writes a checkpoint; buckets that have not changed since a file was written use that file. Blocks for seconds.
-     * The source stays open; one write at a time.
+     * Returns a description of each problem found so far, for use in messages. Each description contains the file, the
+     * offset and the kind of damage.
+     */
+    public List<String> damaged() {
+        return inventory.damaged();
+    }
+
+    /**
+     * Writes a checkpoint, which can take seconds. If a bucket has not changed since the previous checkpoint, the new
+     * checkpoint reuses the bucket's file. This method does not close the source. Only one write may be in progress at
+     * a time.
      *
-     * @param term of the entry at the source's index
-     * @param configuration at the source's index
-     * @return the one there is already, if there is one of that index
-     * @throws CaptureFailedException if the state could not be held; nothing was changed
-     * @throws IOException if a file could not be written; nothing was changed
+     * @param term the term of the log entry at the source's index
+     * @param configuration the group's encoded configuration at the source's index
+     * @return the new checkpoint, or the existing checkpoint if the directory already has one at the source's index
+     * @throws CaptureFailedException if the source's capture has failed; the existing checkpoints are unchanged
+     * @throws IOException if a file could not be written; the existing checkpoints are unchanged
      */
     public CheckpointManifest write(CheckpointSource source, long term, byte[] configuration) throws IOException {
         return write(source, term, configuration, () -> {});
     }
 
     /**
-     * As above.
+     * Writes a checkpoint like {@link #write(CheckpointSource, long, byte[])}, and runs a callback between the steps.
      *
-     * @param betweenSteps called between pieces of the work, which are of bounded size
+     * @param betweenSteps the callback; each step between two calls does a bounded amount of work
      */
     public CheckpointManifest write(CheckpointSource source, long term, byte[] configuration, Runnable betweenSteps)
             throws IOException {
@@ -111,17 +124,22 @@ public final class CheckpointDirectory {
         }
     }
 
-    /** As {@link #write}, step by step; to be abandoned at the end, whatever the end is. */
+    /**
+     * Starts a checkpoint write that the caller performs step by step. The caller must call
+     * {@link CheckpointWrite#abandon} afterwards, whether the write succeeded or failed.
+     *
+     * @see #write(CheckpointSource, long, byte[])
+     */
     public CheckpointWrite startWrite(CheckpointSource source, long term, byte[] configuration) {
-        return new CheckpointWrite(files, directory, catalog, groupId, source, term, configuration);
+        return new CheckpointWrite(files, directory, inventory, groupId, source, term, configuration);
     }
 
     /**
-     * Reads a whole checkpoint and verifies every byte of it. What the sink has got before an exception must not be
-     * used.
+     * Reads a whole checkpoint into {@code sink} and verifies every byte. If this method throws an exception, the
+     * caller must discard the data that the sink has received.
      *
-     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no
-     *     more
+     * @throws CheckpointDamagedException if a file is missing or corrupt; the checkpoint is then removed from
+     *     {@link #manifests}
      */
     public void read(CheckpointManifest manifest, CheckpointSink sink) throws IOException {
         for (int file = 0; file < manifest.files().size(); file++) {
@@ -129,11 +147,15 @@ public final class CheckpointDirectory {
         }
     }
 
-    /** One file of it; different ones may be read at the same time. */
+    /**
+     * Reads and verifies one file of a checkpoint. Different files may be read concurrently.
+     *
+     * @param file the position of the file in {@link CheckpointManifest#files}
+     */
     public void read(CheckpointManifest manifest, int file, CheckpointSink sink) throws IOException {
         CheckpointFile wanted = manifest.files().get(file);
         Path path = directory.resolve(wanted.name());
-        if (!catalog.hold(manifest)) {
+        if (!inventory.hold(manifest)) {
             throw new CheckpointDamagedException(
                     directory.resolve(manifest.name()).toString(),
                     0,
@@ -148,20 +170,20 @@ public final class CheckpointDirectory {
             }
             in.expectEnd();
             sink.endOfFile(wanted, in);
-            catalog.trust(wanted);
+            inventory.trust(wanted);
         } catch (CheckpointDamagedException e) {
-            catalog.reportDamage(wanted, e);
+            inventory.reportDamage(wanted, e);
             throw e;
         } finally {
-            catalog.letGo(manifest);
+            inventory.release(manifest);
         }
     }
 
     /**
      * Verifies every byte of a checkpoint.
      *
-     * @throws CheckpointDamagedException if a file is not what was written; the checkpoint is in {@link #manifests} no
-     *     more
+     * @throws CheckpointDamagedException if a file is missing or corrupt; the checkpoint is then removed from
+     *     {@link #manifests}
      */
     public void verify(CheckpointManifest manifest) throws IOException {
         read(manifest, new CheckpointSink() {
@@ -178,9 +200,10 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Reads bytes of a file as they are, for another replica, under a {@link #hold}.
+     * Reads raw bytes of a data file in order to send them to another replica. The bytes are not verified. The caller
+     * must {@linkplain #hold hold} the checkpoint.
      *
-     * @return how many were put into {@code into}; -1 at the end of the file
+     * @return the number of bytes added to {@code into}, or -1 at the end of the file
      */
     public int readChunk(CheckpointManifest manifest, int file, long offset, ByteBuffer into) throws IOException {
         int count = 0;
@@ -205,13 +228,13 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Keeps the files of a checkpoint until the hold is closed, whatever {@link #retain} is told.
+     * Protects the files of a checkpoint from deletion by {@link #retain} until the returned handle is closed.
      *
-     * @param manifest one of {@link #manifests}
-     * @throws IllegalStateException if the checkpoint is gone
+     * @param manifest a checkpoint that {@link #manifests} returned
+     * @throws IllegalStateException if the checkpoint has been deleted or is damaged
      */
     public Hold hold(CheckpointManifest manifest) {
-        if (!catalog.hold(manifest)) {
+        if (!inventory.hold(manifest)) {
             throw new IllegalStateException(
                     directory + ": the checkpoint at index " + manifest.index() + " is not available");
         }
@@ -225,50 +248,62 @@ public final class CheckpointDirectory {
             @Override
             public void close() {
                 if (held.getAndSet(false)) {
-                    catalog.letGo(manifest);
+                    inventory.release(manifest);
                 }
             }
         };
     }
 
     /**
-     * Begins to receive a checkpoint, or goes on if the same one is on its way already; another one is abandoned.
+     * Starts to receive a snapshot from another replica. If a transfer of the same snapshot is in progress, this method
+     * returns that transfer. A transfer of a different snapshot is aborted.
      *
-     * @param manifestBytes as {@link CheckpointManifest#encode} made them elsewhere
-     * @throws MalformedCheckpointException if they are not that
-     * @throws IllegalArgumentException if it is one of another group
+     * @param manifestBytes the result of {@link CheckpointManifest#encode} on the sending replica
+     * @throws MalformedCheckpointException if the bytes are not a valid manifest
+     * @throws IllegalArgumentException if the snapshot belongs to another group
      */
     public StagedCheckpoint stage(byte[] manifestBytes) throws IOException {
-        return stage(manifestBytes, PIECE_BYTES);
+        return stage(manifestBytes, CHUNK_BYTES);
     }
 
-    /** As {@link #stage(byte[])}, in pieces of {@code pieceBytes}; the last of a file is shorter. */
-    public synchronized StagedCheckpoint stage(byte[] manifestBytes, int pieceBytes) throws IOException {
-        StagedCheckpoint present = staged;
-        if (present != null && !present.isEnded()) {
-            if (present.isOf(manifestBytes, pieceBytes)) {
-                return present;
+    /**
+     * Starts to receive a snapshot like {@link #stage(byte[])}, in chunks of {@code chunkBytes} bytes. The last chunk
+     * of a file may be shorter.
+     */
+    public synchronized StagedCheckpoint stage(byte[] manifestBytes, int chunkBytes) throws IOException {
+        StagedCheckpoint current = staged;
+        if (current != null && !current.isEnded()) {
+            if (current.matches(manifestBytes, chunkBytes)) {
+                return current;
             }
-            present.abandon();
+            current.abandon();
         }
-        CheckpointManifest theirs = CheckpointManifest.decode(manifestBytes);
-        if (theirs.group() != groupId) {
-            throw new IllegalArgumentException("received a checkpoint of " + GroupName.of(theirs.group())
+        CheckpointManifest remoteManifest = CheckpointManifest.decode(manifestBytes);
+        if (remoteManifest.group() != groupId) {
+            throw new IllegalArgumentException("received a checkpoint of " + GroupName.of(remoteManifest.group())
                     + ", but this directory belongs to " + GroupName.of(groupId));
         }
-        catalog.ensureDirectory();
-        StagedCheckpoint begun = new StagedCheckpoint(
-                files, directory, catalog, theirs, Arrays.copyOf(manifestBytes, manifestBytes.length), pieceBytes);
-        staged = begun;
-        return begun;
+        inventory.ensureDirectory();
+        StagedCheckpoint started = new StagedCheckpoint(
+                files,
+                directory,
+                inventory,
+                remoteManifest,
+                Arrays.copyOf(manifestBytes, manifestBytes.length),
+                chunkBytes);
+        staged = started;
+        return started;
     }
 
-    /** Deletes all but the newest {@code count} checkpoints, as far as they are not held. */
+    /**
+     * Deletes all but the newest {@code count} checkpoints. Data files that are {@linkplain #hold held} remain until a
+     * later call.
+     */
     public void retain(int count) throws IOException {
         if (count < 1) {
             throw new IllegalArgumentException("count = " + count + ": must be at least 1");
         }
-        catalog.retain(count);
+        inventory.retain(count);
     }
 
     /**
@@ -276,16 +311,22 @@ public final class CheckpointDirectory {
      * checkpoint at that index. Files that are held remain until a later call of {@link #retain}.
      */
     public void deleteBefore(long index) throws IOException {
-        catalog.deleteBefore(index);
+        inventory.deleteBefore(index);
     }
 
-    /** Makes the next checkpoint write all its files, so that no damaged file can affect it and an earlier one. */
+    /**
+     * Makes the next checkpoint write all its files instead of reusing existing files. A single damaged file then
+     * cannot affect both that checkpoint and an earlier checkpoint.
+     */
     public void shareNoFiles() {
-        catalog.shareNoFiles();
+        inventory.shareNoFiles();
     }
 
-    /** Deletes everything, the directory too, held or not. Nothing else may be going on, or follow. */
+    /**
+     * Deletes the directory and all its files, including files that are held. No other operation on this object may be
+     * in progress or be started afterwards.
+     */
     public void delete() throws IOException {
-        catalog.delete();
+        inventory.delete();
     }
 }

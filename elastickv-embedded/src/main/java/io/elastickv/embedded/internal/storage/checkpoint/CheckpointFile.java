@@ -1,18 +1,22 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
 /**
- * One file of a checkpoint, as its manifest describes it.
+ * The description of one data file in a checkpoint's manifest.
  *
- * @param kind what is in it
- * @param number its name within the directory; each replica numbers its own files
- * @param length in bytes
- * @param crc32c of all its bytes
- * @param slots of a bucket: those that its entries may have; otherwise from the shard's first slot to its last
- * @param lastChange the index of the last entry of the log that changed the bucket; two files of a group with equal
- *     slots and last change have the same contents. Of other files: the checkpoint's index
- * @param keys how many keys are in it; 0 in other files than buckets
- * @param keyBytes about the sum of their lengths, for the sizes of maps
- * @param valueBytes likewise of the values; no value counts with more than 16 KiB
+ * @param kind the type of the file's contents
+ * @param number the number from which the file's name is derived; each replica numbers its files independently
+ * @param length the length of the file in bytes
+ * @param crc32c the CRC-32C checksum of the whole file
+ * @param slots for a bucket file, the range that contains the slots of all its entries; for a sessions file, the range
+ *     from the shard's first slot to its last slot
+ * @param lastChange for a bucket file, the index of the last log entry that changed the bucket; for a sessions file,
+ *     the checkpoint's index. Two bucket files of the same group contain the same entries if their {@code slots} and
+ *     {@code lastChange} are equal.
+ * @param keys the number of keys in a bucket file, or 0 for a sessions file
+ * @param keyBytes the approximate total length of the keys, which is used to size the off-heap maps when the file is
+ *     loaded
+ * @param valueBytes the approximate total length of the values, which has the same purpose; each value counts as at
+ *     most 16 KiB
  */
 public record CheckpointFile(
         Kind kind,
@@ -25,11 +29,11 @@ public record CheckpointFile(
         long keyBytes,
         long valueBytes) {
 
-    /** What a file can hold. */
+    /** The type of a data file's contents. */
     public enum Kind {
-        /** The entries of a bucket. */
+        /** A file that contains the entries of one bucket. */
         BUCKET(1, ".bucket"),
-        /** What is remembered for retries. */
+        /** A file that contains the client sessions, which let a shard recognize retried requests. */
         SESSIONS(2, ".sessions");
 
         final int code;
@@ -41,7 +45,7 @@ public record CheckpointFile(
         }
     }
 
-    /** The file's name in the directory. */
+    /** Returns the name of the file within the checkpoint directory. */
     public String name() {
         return name(kind, number);
     }

@@ -4,7 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** Constants of the files of checkpoints; see docs/formats.md. All numbers are big-endian. */
+/**
+ * The constants of the checkpoint file formats, which docs/formats.md describes. All fixed-width numbers are
+ * big-endian.
+ */
 public final class CheckpointFormat {
 
     static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -13,11 +16,11 @@ public final class CheckpointFormat {
 
     static final int VERSION = 1;
 
-    /** "EKVCKM", CR, LF. */
+    /** The ASCII bytes "EKVCKM", followed by CR and LF. */
     static final long MANIFEST_MAGIC = 0x454B56434B4D0D0AL;
-    /** "EKVCKB", CR, LF. */
+    /** The ASCII bytes "EKVCKB", followed by CR and LF. */
     static final long BUCKET_MAGIC = 0x454B56434B420D0AL;
-    /** "EKVCKS", CR, LF. */
+    /** The ASCII bytes "EKVCKS", followed by CR and LF. */
     static final long SESSIONS_MAGIC = 0x454B56434B530D0AL;
 
     static final String MANIFEST_SUFFIX = ".manifest";
@@ -25,17 +28,26 @@ public final class CheckpointFormat {
 
     static final int FILE_HEADER_BYTES = 48;
     static final int BLOCK_HEADER_BYTES = 8;
-    /** Large enough that headers and calls do not count, small enough to stay in a cache. */
+    /**
+     * The maximum size of a block's contents. A block is large enough that the cost of its header and its system calls
+     * is negligible, and small enough to stay in a CPU cache.
+     */
     static final int MAX_BLOCK_BYTES = 64 * 1024;
 
     static final int END_BYTES = BLOCK_HEADER_BYTES + Long.BYTES;
 
-    /** More than any shard has: a bucket for each slot, and a few. */
+    /**
+     * The maximum number of data files in a checkpoint. The limit exceeds the worst case, which is one bucket file for
+     * each slot plus the sessions file.
+     */
     static final int MAX_FILES = 20_000;
 
     static final int MAX_CONFIGURATION_BYTES = 1 << 20;
 
-    /** Longer values count with so many bytes in a manifest's sum, which is there to size the maps by. */
+    /**
+     * The maximum number of bytes that one value contributes to {@link CheckpointFile#valueBytes}. That total is only
+     * an estimate for sizing the off-heap maps.
+     */
     static final int SIZED_VALUE_BYTES = 16 * 1024;
 
     private CheckpointFormat() {}

@@ -7,8 +7,10 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The contents of a file of a checkpoint, each block verified before any of it is given out. Only {@link #expectEnd}
- * tells whether the file as a whole is the one that the manifest means. Not thread-safe.
+ * Reads the contents of a checkpoint's data file. The checksum of each block is verified before any byte of the block
+ * is returned. The checksum of the whole file is compared with the manifest only in {@link #expectEnd}.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class CheckpointInput {
 
@@ -16,18 +18,18 @@ public final class CheckpointInput {
     private final String path;
     private final CheckpointFile expected;
     private final byte[] block = new byte[CheckpointOutput.BUFFER_BYTES];
-    private final CRC32C ofBlock = new CRC32C();
-    private final CRC32C ofFile = new CRC32C();
+    private final CRC32C blockChecksum = new CRC32C();
+    private final CRC32C fileChecksum = new CRC32C();
 
     private int at;
     private int end;
-    /** Of the next byte of the file to be read. */
+    /** The offset of the next byte to read from the file. */
     private long position;
 
     private long contentBytes;
     private boolean atEnd;
 
-    /** Reads and checks the header. */
+    /** Creates a reader, and verifies the file's length and header. */
     CheckpointInput(NodeFile file, String path, int group, CheckpointFile expected) throws IOException {
         this.file = file;
         this.path = path;
@@ -45,8 +47,8 @@ public final class CheckpointInput {
         int length = CheckpointFormat.FILE_HEADER_BYTES;
         read(0, length);
         int crcAt = length - Integer.BYTES;
-        ofBlock.reset();
-        ofBlock.update(block, 0, crcAt);
+        blockChecksum.reset();
+        blockChecksum.update(block, 0, crcAt);
         if ((long) CheckpointFormat.LONG.get(block, 0) != CheckpointFormat.magicOf(expected.kind())) {
             throw damagedAt(0, "the file does not start with the magic number for kind " + expected.kind());
         }
@@ -57,7 +59,7 @@ public final class CheckpointInput {
                     "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is "
                             + CheckpointFormat.VERSION);
         }
-        if ((int) CheckpointFormat.INT.get(block, crcAt) != (int) ofBlock.getValue()) {
+        if ((int) CheckpointFormat.INT.get(block, crcAt) != (int) blockChecksum.getValue()) {
             throw damagedAt(crcAt, "the checksum of the header is wrong");
         }
         ByteBuffer wanted = ByteBuffer.wrap(CheckpointOutput.header(
@@ -72,12 +74,12 @@ public final class CheckpointInput {
         }
     }
 
-    /** Whether there is more. */
+    /** Returns whether the file has unread contents. */
     public boolean hasMore() throws IOException {
         return at < end || nextBlock();
     }
 
-    /** One byte. */
+    /** Reads one byte and returns it as an unsigned value. */
     public int getByte() throws IOException {
         if (at == end && !nextBlock()) {
             throw damaged("the file ends in the middle of a record");
@@ -85,7 +87,7 @@ public final class CheckpointInput {
         return block[at++] & 0xff;
     }
 
-    /** What {@link CheckpointOutput#putVarint} wrote. */
+    /** Reads a number that {@link CheckpointOutput#putVarint} wrote. */
     public long getVarint() throws IOException {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE; shift += 7) {
@@ -101,7 +103,7 @@ public final class CheckpointInput {
         throw damaged("a number is malformed");
     }
 
-    /** A varint of a number that is not negative and at most {@code max}. */
+    /** Reads a varint, and reports the file as damaged unless the value is between 0 and {@code max}, inclusive. */
     public long getNumber(long max) throws IOException {
         long value = getVarint();
         if (value < 0 || value > max) {
@@ -110,13 +112,16 @@ public final class CheckpointInput {
         return value;
     }
 
-    /** A length of at most {@code max}, and at most what is left of the file, so that it can be allocated. */
+    /**
+     * Reads a length, and reports the file as damaged if the length exceeds {@code max} or the remaining size of the
+     * file. The caller can therefore safely allocate an array of the returned length.
+     */
     public int getLength(int max) throws IOException {
         long left = end - at + expected.length() - position;
         return (int) getNumber(Math.min(max, left));
     }
 
-    /** So many bytes; the length is one that {@link #getLength} returned. */
+    /** Reads {@code length} bytes into a new array. The length must be a result of {@link #getLength}. */
     public byte[] getBytes(int length) throws IOException {
         byte[] bytes = new byte[length];
         int to = 0;
@@ -132,12 +137,14 @@ public final class CheckpointInput {
         return bytes;
     }
 
-    /** What to throw for contents that make no sense. */
-    public CheckpointDamagedException damaged(String what) {
-        return damagedAt(position - (end - at), what);
+    /**
+     * Returns an exception that reports invalid contents at the current read position. The caller throws the exception.
+     */
+    public CheckpointDamagedException damaged(String problem) {
+        return damagedAt(position - (end - at), problem);
     }
 
-    /** Gives the entries of a bucket to {@code sink}. */
+    /** Reads all entries of a bucket file and passes them to {@code sink}. */
     void readEntries(CheckpointSink sink) throws IOException {
         while (hasMore()) {
             int keyLength = getLength(CommandLimits.MAX_KEY_BYTES);
@@ -151,12 +158,12 @@ public final class CheckpointInput {
         }
     }
 
-    /** All must have been read, and be what the manifest means. */
+    /** Checks that all contents have been read and that the file's checksum matches the manifest. */
     void expectEnd() throws IOException {
         if (hasMore()) {
             throw damaged("the file contains more data than expected");
         }
-        if ((int) ofFile.getValue() != expected.crc32c()) {
+        if ((int) fileChecksum.getValue() != expected.crc32c()) {
             throw damagedAt(0, "the file's checksum does not match the checksum in the manifest");
         }
     }
@@ -172,10 +179,10 @@ public final class CheckpointInput {
             throw damagedAt(start, "a block has the invalid length " + Integer.toUnsignedString(length));
         }
         read(CheckpointFormat.BLOCK_HEADER_BYTES, length == 0 ? Long.BYTES : length);
-        ofBlock.reset();
-        ofBlock.update(block, 0, Integer.BYTES);
-        ofBlock.update(block, CheckpointFormat.BLOCK_HEADER_BYTES, length == 0 ? Long.BYTES : length);
-        if ((int) CheckpointFormat.INT.get(block, Integer.BYTES) != (int) ofBlock.getValue()) {
+        blockChecksum.reset();
+        blockChecksum.update(block, 0, Integer.BYTES);
+        blockChecksum.update(block, CheckpointFormat.BLOCK_HEADER_BYTES, length == 0 ? Long.BYTES : length);
+        if ((int) CheckpointFormat.INT.get(block, Integer.BYTES) != (int) blockChecksum.getValue()) {
             throw damagedAt(start, "the checksum of a block is wrong");
         }
         at = CheckpointFormat.BLOCK_HEADER_BYTES;
@@ -203,10 +210,10 @@ public final class CheckpointInput {
             }
             position += count;
         }
-        ofFile.update(block, to, length);
+        fileChecksum.update(block, to, length);
     }
 
-    private CheckpointDamagedException damagedAt(long offset, String what) {
-        return new CheckpointDamagedException(path, offset, what);
+    private CheckpointDamagedException damagedAt(long offset, String problem) {
+        return new CheckpointDamagedException(path, offset, problem);
     }
 }

@@ -7,21 +7,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a checkpoint consists of. Once its manifest is durable, a checkpoint exists. Immutable; arrays must not be
- * changed.
+ * The metadata of a checkpoint and the list of its data files. A checkpoint exists once its manifest is durable. A
+ * manifest is immutable, so callers must not modify the {@code configuration} array.
  *
  * @param group the id of the Raft group
- * @param index the entries of the log up to here are in it
- * @param term the term of the entry at {@code index}
- * @param configuration of the group at {@code index}, as the consensus encodes it
- * @param epoch of the shard's ownership
- * @param slots those that the shard owns, in order; none if it gave all away
- * @param logTimeMillis the log's time at {@code index}
- * @param keys how many keys there are
- * @param files in the order in which they are read; the position in this list is what "file" means to readers
- * @param versionOffset by how much the versions of what the shard writes are larger than the indexes of its log
- * @param given what the shard gave away and still has the entries of; null if there is nothing
- * @param sessionsVersion of the contents of the file of sessions, from 1 on
+ * @param index the index of the last log entry whose effects the checkpoint includes
+ * @param term the term of the log entry at {@code index}
+ * @param configuration the group's configuration at {@code index}, as encoded by the Raft layer
+ * @param epoch the shard's ownership epoch
+ * @param slots the slot ranges that the shard owns, in ascending order; empty if the shard has handed all its slots to
+ *     another shard
+ * @param logTimeMillis the log time at {@code index}
+ * @param keys the total number of keys in the bucket files
+ * @param files the data files in reading order; methods with an {@code int file} parameter expect a position in this
+ *     list
+ * @param versionOffset the amount that the shard adds to a log index to compute the version of a written entry
+ * @param given the slots that the shard has handed to another shard but whose entries it still stores, or null if there
+ *     are none
+ * @param sessionsVersion the format version of the contents of the sessions file, at least 1
  */
 public record CheckpointManifest(
         int group,
@@ -38,23 +41,23 @@ public record CheckpointManifest(
         int sessionsVersion) {
 
     private static final int FIXED_BYTES = 72;
-    /** What {@link #MERGING_VERSION} has more. */
+    /** The size of the merge state, which manifests contain from {@link #MERGING_VERSION} on. */
     private static final int MERGING_BYTES = 33;
 
-    /** Of a shard that has taken slots in or given some away. */
+    /** The format version that adds the merge state, for a shard that has taken over slots or handed slots over. */
     private static final int MERGING_VERSION = 2;
 
-    /** Of one whose sessions have another version than 1. */
+    /** The format version that adds the field {@code sessionsVersion}, for a sessions file whose version is above 1. */
     private static final int SESSIONS_VERSION = 3;
 
-    /** What it has more than {@link #MERGING_VERSION}. */
+    /** The size of the field that {@link #SESSIONS_VERSION} adds. */
     private static final int SESSIONS_BYTES = 4;
 
     private static final int SPAN_BYTES = 4;
     private static final int FILE_BYTES = 57;
     private static final int LENGTH_OFFSET = 12;
 
-    /** Far more than any manifest has. */
+    /** An upper bound for the size of an encoded manifest. Real manifests are much smaller. */
     static final int MAX_BYTES = FIXED_BYTES
             + MERGING_BYTES
             + SESSIONS_BYTES
@@ -63,7 +66,7 @@ public record CheckpointManifest(
             + CheckpointFormat.MAX_FILES * FILE_BYTES
             + Integer.BYTES;
 
-    /** One of a shard that has nothing to do with merges. */
+    /** Creates a manifest that has no merge state and whose sessions file has version 1. */
     public CheckpointManifest(
             int group,
             long index,
@@ -77,7 +80,7 @@ public record CheckpointManifest(
         this(group, index, term, configuration, epoch, slots, logTimeMillis, keys, files, 0, null, 1);
     }
 
-    /** Copies the lists and checks that the parts fit each other. */
+    /** Copies the lists and checks that the components are consistent with each other. */
     public CheckpointManifest {
         slots = List.copyOf(slots);
         files = List.copyOf(files);
@@ -111,13 +114,13 @@ public record CheckpointManifest(
     private static void checkFiles(long index, long keys, List<CheckpointFile> files) {
         int lastSlot = -1;
         long sum = 0;
-        int others = 0;
+        int sessionsFiles = 0;
         for (CheckpointFile file : files) {
             if (file.length() < 0 || file.keys() < 0 || file.lastChange() < 0 || file.lastChange() > index) {
                 throw new IllegalArgumentException("invalid file description " + file);
             }
             if (file.kind() != CheckpointFile.Kind.BUCKET) {
-                others++;
+                sessionsFiles++;
                 continue;
             }
             if (file.slots().first() <= lastSlot) {
@@ -126,13 +129,13 @@ public record CheckpointManifest(
             lastSlot = file.slots().last();
             sum += file.keys();
         }
-        if (sum != keys || others != 1) {
+        if (sum != keys || sessionsFiles != 1) {
             throw new IllegalArgumentException("expected " + keys + " keys and 1 sessions file, but found " + sum
-                    + " keys and " + others + " sessions files");
+                    + " keys and " + sessionsFiles + " sessions files");
         }
     }
 
-    /** The bytes of all files together, without the manifest. */
+    /** Returns the total size of the data files in bytes. The size of the manifest is not included. */
     public long totalBytes() {
         long sum = 0;
         for (CheckpointFile file : files) {
@@ -145,7 +148,7 @@ public record CheckpointManifest(
         return CheckpointFormat.manifestName(index);
     }
 
-    /** As bytes, with version and checksum. */
+    /** Returns the encoded manifest, including its format version and checksum. */
     public byte[] encode() {
         int version = version();
         int size = FIXED_BYTES
@@ -182,7 +185,10 @@ public record CheckpointManifest(
         return out.array();
     }
 
-    /** The first that can say all of this, so that older software can read what it knows. */
+    /**
+     * Returns the lowest format version that can represent this manifest, so that older releases can read the manifest
+     * whenever possible.
+     */
     private int version() {
         if (sessionsVersion > 1) {
             return SESSIONS_VERSION;
@@ -191,14 +197,14 @@ public record CheckpointManifest(
     }
 
     private void putMerging(ByteBuffer out) {
-        GivenSlots away = given;
-        out.putLong(versionOffset).put((byte) (away == null ? 0 : 1));
-        if (away == null) {
+        GivenSlots handedOver = given;
+        out.putLong(versionOffset).put((byte) (handedOver == null ? 0 : 1));
+        if (handedOver == null) {
             out.putLong(0).putInt(0).putInt(0).putLong(0);
         } else {
-            out.putLong(away.epoch());
-            put(out, away.slots());
-            out.putInt(away.to()).putLong(away.versionFloor());
+            out.putLong(handedOver.epoch());
+            put(out, handedOver.slots());
+            out.putInt(handedOver.to()).putLong(handedOver.versionFloor());
         }
     }
 
@@ -207,9 +213,9 @@ public record CheckpointManifest(
     }
 
     /**
-     * From bytes.
+     * Decodes a manifest that {@link #encode} produced.
      *
-     * @throws MalformedCheckpointException if they are no manifest of a known version
+     * @throws MalformedCheckpointException if the bytes are not a valid manifest of a supported format version
      */
     public static CheckpointManifest decode(byte[] bytes) {
         if (bytes.length < FIXED_BYTES + Integer.BYTES) {
@@ -220,7 +226,7 @@ public record CheckpointManifest(
             throw new MalformedCheckpointException(0, "the file is not a checkpoint manifest");
         }
         int crcOffset = bytes.length - Integer.BYTES;
-        boolean isWhole = in.getInt(crcOffset) == crc(bytes, crcOffset);
+        boolean checksumMatches = in.getInt(crcOffset) == crc(bytes, crcOffset);
         int version = in.getInt();
         if (version < CheckpointFormat.VERSION || version > SESSIONS_VERSION) {
             throw new MalformedCheckpointException(
@@ -228,7 +234,7 @@ public record CheckpointManifest(
                     "the manifest has format version " + Integer.toUnsignedString(version)
                             + ", but the supported versions are " + CheckpointFormat.VERSION + " to "
                             + SESSIONS_VERSION,
-                    isWhole);
+                    checksumMatches);
         }
         int size = in.getInt();
         if (size != bytes.length) {
@@ -236,7 +242,7 @@ public record CheckpointManifest(
                     LENGTH_OFFSET,
                     "the manifest declares " + Integer.toUnsignedString(size) + " bytes, but has " + bytes.length);
         }
-        if (!isWhole) {
+        if (!checksumMatches) {
             throw new MalformedCheckpointException(crcOffset, "the checksum of the manifest is wrong");
         }
         try {
@@ -309,15 +315,15 @@ public record CheckpointManifest(
     }
 
     private static @Nullable GivenSlots given(ByteBuffer in) {
-        int there = in.get();
+        int presenceFlag = in.get();
         long epoch = in.getLong();
         SlotSpan slots = span(in);
         int to = in.getInt();
         long versionFloor = in.getLong();
-        if (there < 0 || there > 1 || to < 0) {
+        if (presenceFlag < 0 || presenceFlag > 1 || to < 0) {
             throw new IllegalArgumentException("the record of the slots handed to another shard is invalid");
         }
-        return there == 0 ? null : new GivenSlots(epoch, slots, to, versionFloor);
+        return presenceFlag == 0 ? null : new GivenSlots(epoch, slots, to, versionFloor);
     }
 
     private static SlotSpan span(ByteBuffer in) {

@@ -6,14 +6,16 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The contents of a file of a checkpoint while it is written: a stream of bytes, cut into blocks with a checksum each.
- * Not thread-safe.
+ * Writes the contents of a checkpoint's data file. The contents are a stream of bytes, which this class divides into
+ * blocks that each have a checksum.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class CheckpointOutput implements EntrySink {
 
     /**
-     * So many bytes are synced at a time: a file synced as a whole at its end would hold up the log's syncs behind
-     * seconds of writing.
+     * The number of written bytes after which the file is synced. A single sync at the end of a large file could occupy
+     * the disk for seconds and delay the syncs of the Raft log.
      */
     private static final long SYNC_BYTES = 8L << 20;
 
@@ -21,8 +23,8 @@ public final class CheckpointOutput implements EntrySink {
 
     private final NodeFile file;
     private final byte[] block;
-    private final CRC32C ofBlock = new CRC32C();
-    private final CRC32C ofFile = new CRC32C();
+    private final CRC32C blockChecksum = new CRC32C();
+    private final CRC32C fileChecksum = new CRC32C();
     private int at = CheckpointFormat.BLOCK_HEADER_BYTES;
     private long position;
     private long contentBytes;
@@ -32,9 +34,9 @@ public final class CheckpointOutput implements EntrySink {
     private long valueBytes;
 
     /**
-     * Writes the header.
+     * Creates a writer and writes the file's header.
      *
-     * @param buffer of {@link #BUFFER_BYTES}, to be used again after {@link #finish}
+     * @param buffer an array of {@link #BUFFER_BYTES} bytes, which the caller may reuse after {@link #finish}
      */
     CheckpointOutput(NodeFile file, byte[] buffer, int group, long index, CheckpointSource.Part part)
             throws IOException {
@@ -58,7 +60,7 @@ public final class CheckpointOutput implements EntrySink {
         return header.array();
     }
 
-    /** One byte. */
+    /** Writes the lowest 8 bits of {@code value}. */
     public void putByte(int value) throws IOException {
         if (at == block.length) {
             endBlock();
@@ -66,7 +68,7 @@ public final class CheckpointOutput implements EntrySink {
         block[at++] = (byte) value;
     }
 
-    /** LEB128 of the unsigned value. */
+    /** Writes {@code value} as an unsigned LEB128 varint. */
     public void putVarint(long value) throws IOException {
         if (block.length - at < MAX_VARINT_BYTES) {
             putVarintSlowly(value);
@@ -91,7 +93,7 @@ public final class CheckpointOutput implements EntrySink {
         putByte((int) rest);
     }
 
-    /** These bytes, without their length. */
+    /** Writes a range of {@code bytes} without a length prefix. */
     public void putBytes(byte[] bytes, int offset, int length) throws IOException {
         int from = offset;
         int rest = length;
@@ -128,7 +130,10 @@ public final class CheckpointOutput implements EntrySink {
         valueBytes += Math.min(valueLength, CheckpointFormat.SIZED_VALUE_BYTES);
     }
 
-    /** Makes durable what is written if that has become much. Not within a step, which keeps the storage open. */
+    /**
+     * Syncs the file if at least {@link #SYNC_BYTES} bytes have been written since the last sync.
+     * {@link CheckpointWrite} calls this method between the steps of a part.
+     */
     void syncIfDue() throws IOException {
         if (position - synced >= SYNC_BYTES) {
             file.force(false);
@@ -136,7 +141,7 @@ public final class CheckpointOutput implements EntrySink {
         }
     }
 
-    /** Writes what is left and makes all of it durable. */
+    /** Writes the buffered contents and the end marker, and syncs the file. */
     void finish() throws IOException {
         if (at > CheckpointFormat.BLOCK_HEADER_BYTES) {
             endBlock();
@@ -148,13 +153,13 @@ public final class CheckpointOutput implements EntrySink {
         file.force(true);
     }
 
-    /** What the manifest says of it, once it is finished. */
+    /** Returns the description of the file for the manifest. Must be called after {@link #finish}. */
     CheckpointFile describe(CheckpointSource.Part part, long number) {
         return new CheckpointFile(
                 part.kind(),
                 number,
                 position,
-                (int) ofFile.getValue(),
+                (int) fileChecksum.getValue(),
                 part.slots(),
                 part.lastChange(),
                 part.keys(),
@@ -170,16 +175,16 @@ public final class CheckpointOutput implements EntrySink {
         at = CheckpointFormat.BLOCK_HEADER_BYTES;
     }
 
-    /** Of the length and the contents. */
+    /** Returns the checksum of the buffered block's length field and contents. */
     private int crcOfBlock(int end) {
-        ofBlock.reset();
-        ofBlock.update(block, 0, Integer.BYTES);
-        ofBlock.update(block, CheckpointFormat.BLOCK_HEADER_BYTES, end - CheckpointFormat.BLOCK_HEADER_BYTES);
-        return (int) ofBlock.getValue();
+        blockChecksum.reset();
+        blockChecksum.update(block, 0, Integer.BYTES);
+        blockChecksum.update(block, CheckpointFormat.BLOCK_HEADER_BYTES, end - CheckpointFormat.BLOCK_HEADER_BYTES);
+        return (int) blockChecksum.getValue();
     }
 
     private void write(byte[] bytes, int length) throws IOException {
-        ofFile.update(bytes, 0, length);
+        fileChecksum.update(bytes, 0, length);
         ByteBuffer source = ByteBuffer.wrap(bytes, 0, length);
         while (source.hasRemaining()) {
             position += file.write(source, position);

@@ -2,22 +2,27 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 
 import java.io.IOException;
 
-/** Takes what is read from a checkpoint. May be called by several threads at once, each with another file. */
+/**
+ * Receives the data that is read from a checkpoint. Several threads may call a sink concurrently, each for a different
+ * file.
+ */
 public interface CheckpointSink {
 
     /**
-     * One entry; the arrays pass to the sink. An entry may come twice, equal both times.
+     * Receives one entry. The sink takes ownership of the arrays. The current version writes each entry once, but a
+     * checkpoint from an earlier release may contain two identical copies of an entry, and the sink then receives both.
      *
-     * @param file where it comes from
-     * @param expiresAtMillis 0 for never
+     * @param file the bucket file that contains the entry
+     * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
      */
     void entry(CheckpointFile file, byte[] key, byte[] value, long version, long expiresAtMillis) throws IOException;
 
-    /** What is remembered for retries. Must read to the end. */
+    /** Reads the contents of the sessions file. The implementation must read {@code in} to its end. */
     void sessions(CheckpointFile file, CheckpointInput in) throws IOException;
 
     /**
-     * Nothing comes from {@code file} any more; {@link CheckpointInput#damaged} makes what to throw if that is wrong.
+     * Is called after {@code file} has been read completely. If the sink expected different contents, the sink should
+     * throw an exception created by {@link CheckpointInput#damaged}.
      */
     default void endOfFile(CheckpointFile file, CheckpointInput in) throws IOException {}
 }

@@ -4,77 +4,84 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A state held still for being written, beside the thread that goes on changing it. Used by one thread at a time. */
+/**
+ * A capture (a copy-on-write view) of a replica's state, from which a checkpoint is written. The view stays the same
+ * while the apply thread continues to modify the state. Only one thread at a time may use a source.
+ */
 public interface CheckpointSource {
 
-    /** The entries of the log up to here are in it. */
+    /** Returns the index of the last log entry whose effects the captured state includes. */
     long index();
 
-    /** Of the shard's ownership. */
+    /** Returns the shard's ownership epoch. */
     long epoch();
 
-    /** The slots that the shard owns. */
+    /** Returns the slot ranges that the shard owns. */
     List<SlotSpan> slots();
 
-    /** The log's time. */
+    /** Returns the log time at {@link #index}. */
     long logTimeMillis();
 
-    /** How many keys there are. */
+    /** Returns the total number of keys in all parts. */
     long keys();
 
-    /** See {@link CheckpointManifest#versionOffset}. */
+    /** Returns the value for {@link CheckpointManifest#versionOffset}. */
     default long versionOffset() {
         return 0;
     }
 
-    /** See {@link CheckpointManifest#given}. */
+    /** Returns the value for {@link CheckpointManifest#given}. */
     default @Nullable GivenSlots given() {
         return null;
     }
 
-    /** See {@link CheckpointManifest#sessionsVersion}. */
+    /** Returns the value for {@link CheckpointManifest#sessionsVersion}. */
     default int sessionsVersion() {
         return 1;
     }
 
-    /** What becomes a file each. */
+    /** Returns the parts of the captured state. Each part becomes one data file. */
     List<Part> parts();
 
-    /** Why the state could not be held; null while it is. Any thread. */
+    /** Returns the reason why the capture failed, or null if it has not failed. May be called from any thread. */
     @Nullable
     String failure();
 
-    /** What becomes one file. Either written to its end, or skipped. */
+    /**
+     * The part of the captured state that becomes one data file. The writer either writes a part completely or skips
+     * the part by calling {@link #release}.
+     */
     interface Part {
 
-        /** What it is. */
+        /** Returns the kind of file that this part becomes. */
         CheckpointFile.Kind kind();
 
-        /** Its slots; see {@link CheckpointFile#slots}. */
+        /** Returns the value for {@link CheckpointFile#slots}. */
         SlotSpan slots();
 
-        /** See {@link CheckpointFile#lastChange}. */
+        /** Returns the value for {@link CheckpointFile#lastChange}. */
         long lastChange();
 
-        /** See {@link CheckpointFile#keys}. */
+        /** Returns the value for {@link CheckpointFile#keys}. */
         long keys();
 
         /**
-         * Writes a piece of it, of bounded size.
+         * Writes the next portion of this part to {@code out}. The size of a portion is bounded.
          *
-         * @return whether there is more
-         * @throws CaptureFailedException if the state could not be held
+         * @return whether more data remains to be written
+         * @throws CaptureFailedException if the capture has failed
          */
         boolean step(CheckpointOutput out) throws IOException;
 
         /**
-         * As {@link #step}, of a bucket and for whoever wants the entries themselves; an entry may come twice, equally.
+         * Works like {@link #step}, but passes the entries to {@code sink} instead of writing them to a file. Each
+         * entry is passed once. Only the part for a bucket supports this method.
          */
         default boolean stepEntries(EntrySink sink) throws IOException {
             throw new IllegalStateException("a part of kind " + kind() + " has no entries");
         }
 
-        /** It need not be held any longer. */
+        /** Releases this part, so that the capture can stop preserving the part's data. */
         void release();
     }
 }

@@ -9,42 +9,45 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A checkpoint being written, step by step, for whoever wants to do other things between. For one thread. */
+/**
+ * Writes a checkpoint in small steps, so that the caller can do other work between the steps. This class is not
+ * thread-safe.
+ */
 public final class CheckpointWrite {
 
     private final NodeFiles files;
     private final Path directory;
-    private final CheckpointCatalog catalog;
+    private final CheckpointInventory inventory;
     private final int groupId;
     private final CheckpointSource source;
     private final long term;
     private final byte[] configuration;
 
     private final byte[] buffer = new byte[CheckpointOutput.BUFFER_BYTES];
-    private final List<CheckpointFile> done = new ArrayList<>();
-    /** The names of the files made here. */
-    private final List<String> made = new ArrayList<>();
-    /** What is not written yet; null before the beginning. */
-    private @Nullable List<CheckpointSource.Part> left;
+    private final List<CheckpointFile> completedFiles = new ArrayList<>();
+    /** The names of the data files that this write has created. */
+    private final List<String> createdFileNames = new ArrayList<>();
+    /** The parts that remain to be written, in reverse order, or null before the first step. */
+    private @Nullable List<CheckpointSource.Part> remainingParts;
 
     private @Nullable NodeFile file;
     private @Nullable CheckpointOutput output;
     private long number;
     private @Nullable CheckpointManifest manifest;
-    private boolean begun;
+    private boolean started;
     private boolean ended;
 
     CheckpointWrite(
             NodeFiles files,
             Path directory,
-            CheckpointCatalog catalog,
+            CheckpointInventory inventory,
             int groupId,
             CheckpointSource source,
             long term,
             byte[] configuration) {
         this.files = files;
         this.directory = directory;
-        this.catalog = catalog;
+        this.inventory = inventory;
         this.groupId = groupId;
         this.source = source;
         this.term = term;
@@ -52,11 +55,11 @@ public final class CheckpointWrite {
     }
 
     /**
-     * Does the next piece of bounded size.
+     * Performs the next step, which does a bounded amount of work.
      *
-     * @return whether there is more to do
-     * @throws CaptureFailedException if the state could not be held; the host tries again later
-     * @throws IllegalStateException if another write is going on, or there is a newer checkpoint
+     * @return whether more steps remain
+     * @throws CaptureFailedException if the capture has failed; the caller can try again later with a new capture
+     * @throws IllegalStateException if another write is in progress, or if a newer checkpoint exists
      */
     public boolean step() throws IOException {
         if (ended) {
@@ -66,7 +69,7 @@ public final class CheckpointWrite {
         if (failure != null) {
             throw new CaptureFailedException("a checkpoint was abandoned: " + failure);
         }
-        List<CheckpointSource.Part> parts = left;
+        List<CheckpointSource.Part> parts = remainingParts;
         if (parts == null) {
             return begin();
         }
@@ -87,11 +90,14 @@ public final class CheckpointWrite {
         return true;
     }
 
-    /** Takes over the files of what has not changed, which need then not be held any longer. */
+    /**
+     * Determines which parts must be written. An unchanged part reuses its file from the previous checkpoint and is
+     * released immediately. Returns false if a checkpoint at the source's index already exists.
+     */
     private boolean begin() throws IOException {
-        catalog.ensureDirectory();
-        CheckpointManifest newest = catalog.beginWrite(source.index());
-        begun = true;
+        inventory.ensureDirectory();
+        CheckpointManifest newest = inventory.beginWrite(source.index());
+        started = true;
         if (newest != null && newest.index() == source.index()) {
             source.parts().forEach(CheckpointSource.Part::release);
             manifest = newest;
@@ -99,25 +105,25 @@ public final class CheckpointWrite {
         }
         List<CheckpointSource.Part> changed = new ArrayList<>();
         for (CheckpointSource.Part part : source.parts()) {
-            CheckpointFile same = newest == null ? null : find(newest, part);
-            if (same == null) {
-                changed.add(0, part); // taken from the end
+            CheckpointFile reusable = newest == null ? null : findReusableFile(newest, part);
+            if (reusable == null) {
+                changed.add(0, part); // step() takes the parts from the end of the list.
             } else {
                 part.release();
-                done.add(same);
+                completedFiles.add(reusable);
             }
         }
-        left = changed;
+        remainingParts = changed;
         return true;
     }
 
-    private @Nullable CheckpointFile find(CheckpointManifest newest, CheckpointSource.Part part) {
+    private @Nullable CheckpointFile findReusableFile(CheckpointManifest newest, CheckpointSource.Part part) {
         for (CheckpointFile candidate : newest.files()) {
             if (candidate.kind() == part.kind()
                     && candidate.slots().equals(part.slots())
                     && candidate.lastChange() == part.lastChange()
                     && candidate.keys() == part.keys()
-                    && catalog.isTrusted(candidate)) {
+                    && inventory.isTrusted(candidate)) {
                 return candidate;
             }
         }
@@ -125,10 +131,10 @@ public final class CheckpointWrite {
     }
 
     private void open(CheckpointSource.Part part) throws IOException {
-        number = catalog.newNumber();
+        number = inventory.newNumber();
         String name = CheckpointFile.name(part.kind(), number);
-        catalog.begin(name, number);
-        made.add(name);
+        inventory.addUnfinished(name, number);
+        createdFileNames.add(name);
         NodeFile opened = files.openForWriting(directory.resolve(name));
         file = opened;
         output = new CheckpointOutput(opened, buffer, groupId, source.index(), part);
@@ -136,15 +142,15 @@ public final class CheckpointWrite {
 
     private void finish(CheckpointSource.Part part, CheckpointOutput out) throws IOException {
         out.finish();
-        done.add(out.describe(part, number));
+        completedFiles.add(out.describe(part, number));
         output = null;
         closeFile();
     }
 
     private void publish() throws IOException {
-        done.sort(Comparator.comparing(CheckpointFile::kind, Comparator.reverseOrder())
+        completedFiles.sort(Comparator.comparing(CheckpointFile::kind, Comparator.reverseOrder())
                 .thenComparing(written -> written.slots().first()));
-        manifest = catalog.publish(new CheckpointManifest(
+        manifest = inventory.publish(new CheckpointManifest(
                 groupId,
                 source.index(),
                 term,
@@ -153,13 +159,13 @@ public final class CheckpointWrite {
                 source.slots(),
                 source.logTimeMillis(),
                 source.keys(),
-                done,
+                completedFiles,
                 source.versionOffset(),
                 source.given(),
                 source.sessionsVersion()));
     }
 
-    /** The checkpoint, once {@link #step} has returned false. */
+    /** Returns the manifest of the checkpoint. May be called only after {@link #step} has returned false. */
     public CheckpointManifest manifest() {
         CheckpointManifest written = manifest;
         if (written == null) {
@@ -168,7 +174,10 @@ public final class CheckpointWrite {
         return written;
     }
 
-    /** Ends the write, and deletes what was written unless it is complete. Idempotent. */
+    /**
+     * Ends the write. If the checkpoint is incomplete, this method deletes the files that the write created. This
+     * method is idempotent.
+     */
     public void abandon() throws IOException {
         if (ended) {
             return;
@@ -178,10 +187,10 @@ public final class CheckpointWrite {
             closeFile();
         } finally {
             if (manifest == null) {
-                made.forEach(catalog::discard);
+                createdFileNames.forEach(inventory::discard);
             }
-            if (begun) {
-                catalog.endWrite();
+            if (started) {
+                inventory.endWrite();
             }
         }
     }

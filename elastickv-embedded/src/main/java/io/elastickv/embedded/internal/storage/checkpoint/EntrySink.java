@@ -2,14 +2,18 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 
 import java.io.IOException;
 
-/** Takes the entries of a bucket. The arrays are valid during the call only. */
+/**
+ * Receives the entries of a bucket. The arrays are valid only during the call, so the sink must copy any bytes that it
+ * keeps.
+ */
 public interface EntrySink {
 
     /**
-     * Takes one entry.
+     * Receives one entry, whose key and value are ranges of the given arrays.
      *
-     * @param version the log index of the last change of the value
-     * @param expiresAtMillis milliseconds since 1970; 0 for never
+     * @param version the index of the log entry that last changed the value, plus the shard's version offset at that
+     *     time
+     * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
      */
     void putEntry(
             byte[] keyIn,

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
-/** Bytes that are not what a checkpoint consists of, or are of an unknown version. */
+/** Signals that checkpoint data is invalid or has an unsupported format version. */
 public final class MalformedCheckpointException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -8,7 +8,7 @@ public final class MalformedCheckpointException extends RuntimeException {
     private final long offset;
     private final boolean isNewer;
 
-    /** Says what is wrong, without the data itself. */
+    /** Creates an exception for a problem at the given byte offset. The message must not contain the data itself. */
     public MalformedCheckpointException(long offset, String message) {
         this(offset, message, false);
     }
@@ -19,12 +19,14 @@ public final class MalformedCheckpointException extends RuntimeException {
         this.isNewer = isNewer;
     }
 
-    /** Whether nothing is wrong with the bytes, but a newer version of the software made them. */
+    /**
+     * Returns whether the data is intact but was written by a newer release, in a format that this release cannot read.
+     */
     public boolean isNewer() {
         return isNewer;
     }
 
-    /** Where in the bytes. */
+    /** Returns the byte offset at which the problem was detected. */
     public long offset() {
         return offset;
     }

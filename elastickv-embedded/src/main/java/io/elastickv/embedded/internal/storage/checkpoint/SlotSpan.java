@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
 /**
- * Consecutive slots.
+ * A non-empty range of consecutive slots.
  *
- * @param first the first slot
- * @param last the last slot, included
+ * @param first the first slot, inclusive
+ * @param last the last slot, inclusive
  */
 public record SlotSpan(int first, int last) {
 

@@ -13,32 +13,37 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint on its way here from another replica: nothing of it counts until {@link #commit}. Thread-safe; the
- * pieces may come in any order, and twice.
+ * A snapshot that is being received from another replica. The received files become a checkpoint only when
+ * {@link #commit} succeeds. Chunks may arrive in any order and more than once.
+ *
+ * <p>This class is thread-safe.
  */
 public final class StagedCheckpoint {
 
     /**
-     * A part of a file.
+     * A snapshot chunk, which is the range of a data file that is transferred as one unit.
      *
-     * @param file its position in the manifest's list
-     * @param offset in bytes
-     * @param length in bytes
+     * @param file the position of the file in {@link CheckpointManifest#files}
+     * @param offset the byte offset of the chunk within the file
+     * @param length the length of the chunk in bytes
      */
     public record Piece(int file, long offset, int length) {}
 
     private static final int VERIFY_BUFFER_BYTES = 256 * 1024;
 
-    /** So many bytes are synced at a time, as when a checkpoint is written. */
+    /**
+     * The number of received bytes after which a file is synced. Frequent small syncs delay the syncs of the Raft log
+     * less than one large sync does.
+     */
     private static final long SYNC_BYTES = 8L << 20;
 
     private final NodeFiles files;
     private final Path directory;
-    private final CheckpointCatalog catalog;
-    private final byte[] theirBytes;
-    private final int pieceBytes;
+    private final CheckpointInventory inventory;
+    private final byte[] remoteManifestBytes;
+    private final int chunkBytes;
     private final CheckpointManifest manifest;
-    /** Which pieces of each file are here. */
+    /** For each file, the numbers of the chunks that have been received. */
     private final List<BitSet> received = new ArrayList<>();
 
     private final @Nullable NodeFile[] open;
@@ -50,117 +55,120 @@ public final class StagedCheckpoint {
     StagedCheckpoint(
             NodeFiles files,
             Path directory,
-            CheckpointCatalog catalog,
-            CheckpointManifest theirs,
-            byte[] theirBytes,
-            int pieceBytes) {
-        if (pieceBytes < 1) {
-            throw new IllegalArgumentException("pieceBytes = " + pieceBytes + ": must be positive");
+            CheckpointInventory inventory,
+            CheckpointManifest remoteManifest,
+            byte[] remoteManifestBytes,
+            int chunkBytes) {
+        if (chunkBytes < 1) {
+            throw new IllegalArgumentException("chunkBytes = " + chunkBytes + ": must be positive");
         }
         this.files = files;
         this.directory = directory;
-        this.catalog = catalog;
-        this.theirBytes = theirBytes;
-        this.pieceBytes = pieceBytes;
-        for (CheckpointFile file : theirs.files()) {
-            if (file.length() > (long) Integer.MAX_VALUE * pieceBytes) {
+        this.inventory = inventory;
+        this.remoteManifestBytes = remoteManifestBytes;
+        this.chunkBytes = chunkBytes;
+        for (CheckpointFile file : remoteManifest.files()) {
+            if (file.length() > (long) Integer.MAX_VALUE * chunkBytes) {
                 throw new MalformedCheckpointException(0, "a file is too large (" + file.length() + " bytes)");
             }
         }
-        List<CheckpointFile> own = new ArrayList<>();
-        for (CheckpointFile file : theirs.files()) {
-            CheckpointFile numbered = file.withNumber(catalog.newNumber());
-            catalog.begin(numbered.name(), numbered.number());
-            own.add(numbered);
+        List<CheckpointFile> localFiles = new ArrayList<>();
+        for (CheckpointFile file : remoteManifest.files()) {
+            CheckpointFile numbered = file.withNumber(inventory.newNumber());
+            inventory.addUnfinished(numbered.name(), numbered.number());
+            localFiles.add(numbered);
             received.add(new BitSet());
         }
         this.manifest = new CheckpointManifest(
-                theirs.group(),
-                theirs.index(),
-                theirs.term(),
-                theirs.configuration(),
-                theirs.epoch(),
-                theirs.slots(),
-                theirs.logTimeMillis(),
-                theirs.keys(),
-                own,
-                theirs.versionOffset(),
-                theirs.given(),
-                theirs.sessionsVersion());
-        this.open = new @Nullable NodeFile[own.size()];
-        this.unsynced = new long[own.size()];
+                remoteManifest.group(),
+                remoteManifest.index(),
+                remoteManifest.term(),
+                remoteManifest.configuration(),
+                remoteManifest.epoch(),
+                remoteManifest.slots(),
+                remoteManifest.logTimeMillis(),
+                remoteManifest.keys(),
+                localFiles,
+                remoteManifest.versionOffset(),
+                remoteManifest.given(),
+                remoteManifest.sessionsVersion());
+        this.open = new @Nullable NodeFile[localFiles.size()];
+        this.unsynced = new long[localFiles.size()];
     }
 
-    /** What is being received; numbers of files are this replica's. */
+    /** Returns the manifest of the snapshot, with the file numbers that this replica has assigned. */
     public CheckpointManifest manifest() {
         return manifest;
     }
 
-    /** The first piece that is not here; null if all are. */
+    /** Returns the first chunk that has not been received, or null if all chunks have been received. */
     public @Nullable Piece nextMissing() {
         return nextMissing(null);
     }
 
-    /** The first missing piece behind {@code after}, for whoever has several on the way. */
+    /**
+     * Returns the first missing chunk that follows {@code after}, or null if there is none. A caller can use this
+     * method to keep several chunk requests in flight. If {@code after} is null, the search starts at the beginning.
+     */
     public synchronized @Nullable Piece nextMissing(@Nullable Piece after) {
         int file = after == null ? 0 : after.file();
-        int piece = after == null ? 0 : (int) (after.offset() / pieceBytes) + 1;
-        for (; file < received.size(); file++, piece = 0) {
-            int missing = received.get(file).nextClearBit(piece);
-            if (missing < pieceCount(file)) {
-                return piece(file, missing);
+        int chunk = after == null ? 0 : (int) (after.offset() / chunkBytes) + 1;
+        for (; file < received.size(); file++, chunk = 0) {
+            int missing = received.get(file).nextClearBit(chunk);
+            if (missing < chunkCount(file)) {
+                return chunk(file, missing);
             }
         }
         return null;
     }
 
-    private int pieceCount(int file) {
-        return (int) ((manifest.files().get(file).length() + pieceBytes - 1) / pieceBytes);
+    private int chunkCount(int file) {
+        return (int) ((manifest.files().get(file).length() + chunkBytes - 1) / chunkBytes);
     }
 
-    private Piece piece(int file, int number) {
-        long offset = (long) number * pieceBytes;
+    private Piece chunk(int file, int number) {
+        long offset = (long) number * chunkBytes;
         return new Piece(file, offset, (int)
-                Math.min(pieceBytes, manifest.files().get(file).length() - offset));
+                Math.min(chunkBytes, manifest.files().get(file).length() - offset));
     }
 
-    /** How many bytes are here. */
+    /** Returns the number of bytes received so far. */
     public synchronized long receivedBytes() {
         return receivedBytes;
     }
 
     /**
-     * Takes a whole piece.
+     * Stores one complete chunk. A chunk that has already been received is ignored.
      *
-     * @throws IllegalArgumentException if it is none, or not whole
-     * @throws IllegalStateException after the end
+     * @throws IllegalArgumentException if the position and the length do not match exactly one chunk
+     * @throws IllegalStateException if the transfer has been committed or aborted
      */
     public synchronized void write(int file, long offset, ByteBuffer bytes) throws IOException {
-        checkGoingOn();
-        if (file < 0 || file >= received.size() || offset < 0 || offset % pieceBytes != 0) {
+        checkInProgress();
+        if (file < 0 || file >= received.size() || offset < 0 || offset % chunkBytes != 0) {
             throw new IllegalArgumentException(
                     "invalid position for a snapshot chunk: file " + file + ", offset " + offset);
         }
-        long number = offset / pieceBytes;
-        if (number >= pieceCount(file) || piece(file, (int) number).length() != bytes.remaining()) {
+        long number = offset / chunkBytes;
+        if (number >= chunkCount(file) || chunk(file, (int) number).length() != bytes.remaining()) {
             throw new IllegalArgumentException("the data is not exactly one snapshot chunk: file " + file + ", offset "
                     + offset + ", " + bytes.remaining() + " bytes");
         }
         if (received.get(file).get((int) number)) {
             return;
         }
-        NodeFile to = open(file);
+        NodeFile target = open(file);
         int length = bytes.remaining();
         int start = bytes.position();
         while (bytes.hasRemaining()) {
-            to.write(bytes, offset + bytes.position() - start);
+            target.write(bytes, offset + bytes.position() - start);
         }
         received.get(file).set((int) number);
         receivedBytes += length;
         unsynced[file] += length;
         if (unsynced[file] >= SYNC_BYTES) {
             unsynced[file] = 0;
-            to.force(false);
+            target.force(false);
         }
     }
 
@@ -175,18 +183,20 @@ public final class StagedCheckpoint {
     }
 
     /**
-     * Verifies every byte, makes everything durable and then the checkpoint the newest of the directory. May take long.
+     * Syncs and verifies all received files, and then publishes the snapshot as a checkpoint of the directory. This
+     * method reads every byte and may take a long time.
      *
-     * @return the checkpoint; if there was one of that index, that one
-     * @throws CheckpointDamagedException if a file is not what the manifest says; that file is missing again then
-     * @throws IllegalStateException if pieces are missing, or after {@link #abandon}
+     * @return the new checkpoint, or the existing checkpoint if the directory already has one at the same index
+     * @throws CheckpointDamagedException if a file does not match the manifest; all chunks of that file then count as
+     *     missing again
+     * @throws IllegalStateException if chunks are missing, or if {@link #abandon} has been called
      */
     public synchronized CheckpointManifest commit() throws IOException {
-        CheckpointManifest already = committed;
-        if (already != null) {
-            return already;
+        CheckpointManifest existing = committed;
+        if (existing != null) {
+            return existing;
         }
-        checkGoingOn();
+        checkInProgress();
         if (nextMissing() != null) {
             throw new IllegalStateException("the snapshot is incomplete: " + receivedBytes + " of "
                     + manifest.totalBytes() + " bytes were received");
@@ -196,7 +206,7 @@ public final class StagedCheckpoint {
             written.force(true);
             verify(file, written);
         }
-        CheckpointManifest published = catalog.publish(manifest);
+        CheckpointManifest published = inventory.publish(manifest);
         committed = published;
         end(!published.files().equals(manifest.files()));
         return published;
@@ -226,7 +236,10 @@ public final class StagedCheckpoint {
         }
     }
 
-    /** Deletes what has come. Idempotent; nothing after {@link #commit}. */
+    /**
+     * Aborts the transfer and deletes the received files. Does nothing if the transfer has already been committed or
+     * aborted.
+     */
     public synchronized void abandon() throws IOException {
         if (!ended) {
             end(true);
@@ -248,7 +261,7 @@ public final class StagedCheckpoint {
             }
         }
         if (discard) {
-            manifest.files().forEach(file -> catalog.discard(file.name()));
+            manifest.files().forEach(file -> inventory.discard(file.name()));
         }
         if (problem != null && discard) {
             throw problem;
@@ -259,11 +272,11 @@ public final class StagedCheckpoint {
         return ended;
     }
 
-    boolean isOf(byte[] manifestBytes, int bytesPerPiece) {
-        return pieceBytes == bytesPerPiece && Arrays.equals(theirBytes, manifestBytes);
+    boolean matches(byte[] manifestBytes, int bytesPerChunk) {
+        return chunkBytes == bytesPerChunk && Arrays.equals(remoteManifestBytes, manifestBytes);
     }
 
-    private void checkGoingOn() {
+    private void checkInProgress() {
         if (ended) {
             throw new IllegalStateException("the snapshot transfer has already ended");
         }

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes as a key of a map; they must not be changed. Comparable, so that crafted collisions cost a tree and not a list.
+ * Wraps a byte array for use as a key in a hash map. The array must not be modified afterwards. The class implements
+ * {@link Comparable} so that a hash map can search colliding keys in a tree, which keeps lookups fast even if a client
+ * deliberately chooses keys with the same hash code.
  */
 public final class ByteKey implements Comparable<ByteKey> {
 

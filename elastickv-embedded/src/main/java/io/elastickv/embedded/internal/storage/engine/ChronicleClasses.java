@@ -13,9 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Defines classes of ours in Chronicle's packages, under the names that Chronicle looks for, so that it needs no Java
- * compiler. A class file is taken from here and its name replaced in the constant pool (Java Virtual Machine
- * Specification, section 4.4): a class of those packages in our jar would split them between two modules.
+ * Lets Chronicle Map run without a Java compiler, by defining precompiled classes in Chronicle's packages under the
+ * names that Chronicle looks up.
+ *
+ * <p>The Elastickv jar cannot contain classes in Chronicle's packages, because those packages would then be split
+ * between two modules. This class therefore reads a class file from the engine package at run time and replaces the
+ * class name in the file's constant pool (Java Virtual Machine Specification, section 4.4).
  */
 final class ChronicleClasses {
 
@@ -27,7 +30,10 @@ final class ChronicleClasses {
 
     private ChronicleClasses() {}
 
-    /** Does it, or leaves it to Chronicle to compile. To be called once, before the first map. */
+    /**
+     * Defines the replacement classes. If a definition fails, Chronicle compiles or loads its own class instead. Must
+     * be called once, before the first Chronicle Map is created.
+     */
     static void define() {
         define(
                 ChronicleMutableState.class,
@@ -38,15 +44,15 @@ final class ChronicleClasses {
         }
     }
 
-    /** Defines {@code ours} as {@code simpleName} in the package of {@code neighbour}. */
-    private static void define(Class<?> ours, Class<?> neighbour, String simpleName) {
+    /** Defines a copy of {@code template} with the name {@code simpleName} in the package of {@code neighbour}. */
+    private static void define(Class<?> template, Class<?> neighbour, String simpleName) {
         String name = neighbour.getPackageName().replace('.', '/') + '/' + simpleName;
-        try (InputStream in = ours.getResourceAsStream(ours.getSimpleName() + ".class")) {
+        try (InputStream in = template.getResourceAsStream(template.getSimpleName() + ".class")) {
             if (in == null) {
-                LOG.debug("the class file of {} was not found; Chronicle will compile its own class", ours);
+                LOG.debug("the class file of {} was not found; Chronicle will compile its own class", template);
                 return;
             }
-            byte[] renamed = rename(in.readAllBytes(), ours.getName().replace('.', '/'), name);
+            byte[] renamed = rename(in.readAllBytes(), template.getName().replace('.', '/'), name);
             MethodHandles.privateLookupIn(neighbour, MethodHandles.lookup()).defineClass(renamed);
         } catch (IOException | IllegalAccessException | LinkageError e) {
             LOG.debug("cannot define {}; Chronicle will compile or load its own class", name, e);
@@ -57,7 +63,7 @@ final class ChronicleClasses {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(classFile));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
-        out.writeLong(in.readLong()); // magic and versions
+        out.writeLong(in.readLong()); // Copies the magic number and the minor and major version.
         int count = in.readUnsignedShort();
         out.writeShort(count);
         for (int i = 1; i < count; i++) {
@@ -69,14 +75,14 @@ final class ChronicleClasses {
             }
             out.write(in.readNBytes(lengthOf(tag)));
             if (tag == LONG || tag == DOUBLE) {
-                i++; // these take two places
+                i++; // A long or double constant occupies two entries of the pool.
             }
         }
         in.transferTo(out);
         return bytes.toByteArray();
     }
 
-    /** The bytes behind the tag of a constant. */
+    /** Returns the number of bytes that follow the given tag in a constant pool entry. */
     private static int lengthOf(int tag) throws IOException {
         return switch (tag) {
             case 7, 8, 16, 19, 20 -> 2; // class, string, method type, module, package

@@ -5,11 +5,13 @@ import net.openhft.chronicle.hash.VanillaGlobalMutableState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of the one interface that Chronicle Map otherwise generates and compiles when the first map is
- * made, which takes a second or two and needs the module jdk.compiler. {@link ChronicleClasses} defines it under the
- * name that Chronicle looks for. The layout is that of the generated class: numbers of 24, 40, 40, 32 and 64 bits.
+ * A precompiled implementation of {@link VanillaGlobalMutableState}. Without this class, Chronicle Map generates and
+ * compiles an implementation when the first map is created, which takes one or two seconds and requires the module
+ * {@code jdk.compiler}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle looks up.
+ *
+ * <p>The memory layout matches the generated class, which has five fields of 24, 40, 40, 32 and 64 bits.
  */
-@SuppressWarnings("rawtypes") // as the interface has it
+@SuppressWarnings("rawtypes") // Chronicle's interface uses raw types.
 public final class ChronicleMutableState implements VanillaGlobalMutableState {
 
     private static final int BULKS = 0;
@@ -26,7 +28,7 @@ public final class ChronicleMutableState implements VanillaGlobalMutableState {
     private @Nullable BytesStore store;
     private long offset;
 
-    /** For Chronicle. */
+    /** Creates an instance without memory. Chronicle calls this constructor and then assigns the memory. */
     public ChronicleMutableState() {}
 
     private BytesStore store() {

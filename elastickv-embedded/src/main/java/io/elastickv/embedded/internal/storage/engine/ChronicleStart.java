@@ -9,14 +9,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts what Chronicle has for the whole JVM, in a way that leaves nothing behind: an application server can drop the
- * application that used it.
+ * Initializes Chronicle's JVM-wide state without leaving threads or shutdown hooks that refer to the application's
+ * class loader. An application server can therefore unload an application that has used Elastickv.
  */
 final class ChronicleStart {
 
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ChronicleStart.class);
 
-    /** Warns that it cannot use internals of the JDK that nothing here needs. Held, or the level would be forgotten. */
+    /**
+     * The logger through which Chronicle warns that it cannot access some JDK internals. Elastickv does not need those
+     * internals, so {@link #start} silences the warning. The field keeps the logger from being garbage collected, which
+     * would reset its level.
+     */
     private static final Logger CLEANER_LOG =
             Logger.getLogger("net.openhft.chronicle.core.internal.cleaner.ReflectionBasedByteBufferCleanerService");
 
@@ -24,7 +28,7 @@ final class ChronicleStart {
 
     private ChronicleStart() {}
 
-    /** To be called once, before the first map. */
+    /** Initializes Chronicle. Must be called once, before the first Chronicle Map is created. */
     static void start() {
         System.setProperty("chronicle.announcer.disable", "true");
         System.setProperty("chronicle.analytics.disable", "true");
@@ -35,7 +39,9 @@ final class ChronicleStart {
     }
 
     /**
-     * It runs a program. The JDK's thread that waits for its end stays for a minute, with its parent's class loader.
+     * Initializes the thread affinity library with the system class loader as the context class loader. The library
+     * runs an external program, and the JDK starts a thread to wait for that program. The JDK's thread lives for
+     * another minute and would otherwise inherit and retain the application's class loader.
      */
     private static void startAffinity() {
         Thread thread = Thread.currentThread();
@@ -51,10 +57,11 @@ final class ChronicleStart {
     }
 
     /**
-     * Runs the first use of Chronicle on a thread that ends with it, since libraries below it leave objects with the
-     * thread.
+     * Runs the first use of Chronicle on a temporary thread and waits for the thread to end. The libraries that
+     * Chronicle uses attach objects to the current thread, and a long-lived thread would retain those objects. An
+     * exception or error from {@code firstUse} is rethrown on the calling thread.
      */
-    static void onThreadOfItsOwn(Runnable firstUse) {
+    static void runOnTemporaryThread(Runnable firstUse) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         Thread thread = new Thread(firstUse, "elastickv-chronicle-start");
         thread.setDaemon(true);
@@ -81,15 +88,16 @@ final class ChronicleStart {
     }
 
     /**
-     * By default Chronicle frees memory on a thread, and at the JVM's end in a hook, that stay for good. Now who closes
-     * a map frees its memory. A releaser that somebody else has started stays as it is.
+     * Disables Chronicle's background releaser, so that the thread that closes a map also frees the map's memory. By
+     * default, Chronicle frees memory on a background thread and in a shutdown hook, and both remain until the JVM
+     * exits. If other code in the JVM has already started the releaser, the releaser keeps running.
      */
     private static void startReleaserWithoutThread() {
         boolean first = PriorityHook.getRegisteredHook() == null;
         String before = System.getProperty(RELEASER_PROPERTY);
         System.setProperty(RELEASER_PROPERTY, "false");
         try {
-            BackgroundResourceReleaser.releasePendingResources(); // the class reads the property when it is initialised
+            BackgroundResourceReleaser.releasePendingResources(); // Initializes the class, which reads the property.
         } finally {
             if (before == null) {
                 System.clearProperty(RELEASER_PROPERTY);

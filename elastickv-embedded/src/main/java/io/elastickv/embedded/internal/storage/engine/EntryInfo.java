@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 /**
- * What is known of an entry without its value.
+ * The metadata of a stored entry, without the value itself.
  *
- * @param version the log index of the last change of the value
- * @param expiresAtMillis when it expires, in milliseconds since 1970; 0 for never
+ * @param version the index of the log entry that last changed the value, plus the shard's version offset at that time
+ * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
  * @param valueLength the length of the value in bytes
  */
 public record EntryInfo(long version, long expiresAtMillis, int valueLength) {}

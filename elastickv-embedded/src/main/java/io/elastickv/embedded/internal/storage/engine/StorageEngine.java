@@ -36,7 +36,7 @@ public enum StorageEngine {
         checkModule("jdk.unsupported");
         checkOpen("java.lang.reflect", "java.lang");
         try {
-            ChronicleStart.onThreadOfItsOwn(this::useBucket);
+            ChronicleStart.runOnTemporaryThread(this::useBucket);
         } catch (RuntimeException | LinkageError | AssertionError e) {
             throw new StorageException(message("Chronicle Map does not start in this JVM"), e);
         }

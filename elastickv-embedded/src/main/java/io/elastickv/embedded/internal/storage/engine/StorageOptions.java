@@ -1,22 +1,27 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 /**
- * Sizes of a shard's storage. Capacities reserve address space, not memory: pages become resident as they are written.
+ * The size parameters of a shard's storage. Only {@code slotsPerBucket} affects the heap engine. The capacity of an
+ * off-heap map reserves address space, and the map's pages use physical memory only once they are written.
  *
- * @param slotsPerBucket the slots of a bucket, a power of two; buckets begin at its multiples
- * @param initialEntries how many entries of average size the first map of a bucket holds before it becomes slower
- * @param growthFactor how many times larger each further map of a bucket is
- * @param maxInlineValueBytes longer values are kept in pieces of this size
+ * @param slotsPerBucket the number of consecutive slots that share a bucket, which must be a power of two; each bucket
+ *     starts at a multiple of this number
+ * @param initialEntries the minimum capacity of an off-heap map in entries; {@link ChronicleTable} lowers the minimum
+ *     if the entries are large
+ * @param growthFactor the factor by which the capacity grows when a full off-heap map is replaced, up to the maximum
+ *     size of a map
+ * @param maxInlineValueBytes the maximum length of a value that is stored in one off-heap map entry; a longer value is
+ *     divided into pieces of this size
  */
 public record StorageOptions(int slotsPerBucket, int initialEntries, int growthFactor, int maxInlineValueBytes) {
 
     /**
-     * 256 slots per bucket: 64 buckets on a node, however many shards it has. See the package's description for
-     * figures.
+     * The default options. With 256 slots per bucket, the 16,384 slots are divided into 64 buckets, regardless of the
+     * number of shards.
      */
     public static final StorageOptions DEFAULTS = new StorageOptions(256, 16_384, 4, 16 * 1024);
 
-    /** Checks the sizes. */
+    /** Checks that each parameter is within its allowed range. */
     public StorageOptions {
         if (slotsPerBucket < 1 || slotsPerBucket > 16384 || Integer.bitCount(slotsPerBucket) != 1) {
             throw new IllegalArgumentException("slotsPerBucket = " + slotsPerBucket + ": must be a power of two");

@@ -5,17 +5,23 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How much all buckets of one engine hold in this JVM, whose memory its nodes share. Thread-safe. */
+/**
+ * Counts the bytes that are stored in one kind of memory, either on or off the heap. The count covers the whole JVM,
+ * because all nodes in a JVM share its memory. This class is thread-safe.
+ */
 public final class StoredBytes {
     public static final StoredBytes HEAP = new StoredBytes();
     public static final StoredBytes OFF_HEAP = new StoredBytes();
 
-    /** Weak, so that a bucket that is dropped without being closed does not count for ever. */
+    /**
+     * The accounts are weakly referenced, so a bucket that is never closed stops counting once its account has been
+     * garbage collected.
+     */
     private final Set<Account> accounts = Collections.newSetFromMap(new WeakHashMap<>());
 
     private StoredBytes() {}
 
-    /** The part of one bucket or index. */
+    /** Counts the bytes of one bucket or index. */
     public static final class Account {
         private final AtomicLong bytes = new AtomicLong();
 
@@ -32,12 +38,14 @@ public final class StoredBytes {
         }
     }
 
+    /** Creates an empty account that counts toward {@link #total}. The caller must keep a reference to the account. */
     public synchronized Account open() {
         Account account = new Account();
         accounts.add(account);
         return account;
     }
 
+    /** Returns the sum of all accounts in bytes. */
     public synchronized long total() {
         return accounts.stream().mapToLong(account -> account.bytes.get()).sum();
     }

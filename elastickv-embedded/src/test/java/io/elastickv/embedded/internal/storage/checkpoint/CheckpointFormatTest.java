@@ -16,7 +16,7 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** The bytes on disk, as docs/formats.md describes them. */
+/** Checks that checkpoint files have exactly the bytes that docs/formats.md describes. */
 class CheckpointFormatTest {
 
     private static final Path FILE = Path.of("/d/000000000000002a.bucket");
@@ -61,7 +61,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void theBytesOfABucketAreThoseOfVersionOne() throws IOException {
+    void bucketFileMatchesFormatVersionOne() throws IOException {
         CheckpointFile file = write(CheckpointFile.Kind.BUCKET, 2, out -> {
             putEntry(out, "k", "value", 5, 0);
             putEntry(out, "key", "", 300, 1_000);
@@ -72,7 +72,7 @@ class CheckpointFormatTest {
                 "00000013 AF562D7D", // block
                 "01 05 05 00 6B 76616C7565",
                 "03 00 AC02 E807 6B6579",
-                "00000000 286E81C6 0000000000000013"); // end
+                "00000000 286E81C6 0000000000000013"); // end marker
         assertThat(files.content(FILE)).isEqualTo(expected);
         assertThat(file)
                 .isEqualTo(new CheckpointFile(
@@ -81,7 +81,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void aFileWithoutContentsIsHeaderAndEnd() throws IOException {
+    void emptyFileHasOnlyHeaderAndEndMarker() throws IOException {
         write(CheckpointFile.Kind.SESSIONS, 0, out -> {});
         assertThat(files.content(FILE))
                 .isEqualTo(hex(
@@ -91,7 +91,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void theBytesOfAManifestAreThoseOfVersionOne() {
+    void manifestMatchesFormatVersionOne() {
         CheckpointManifest manifest = new CheckpointManifest(
                 7,
                 0x1234,
@@ -134,7 +134,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void theBytesOfAManifestWithSlotsGivenAwayAreThoseOfVersionTwo() {
+    void manifestWithHandedOverSlotsMatchesFormatVersionTwo() {
         CheckpointManifest manifest = new CheckpointManifest(
                 7,
                 0x1234,
@@ -169,7 +169,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void theBytesOfAManifestWithNewerSessionsAreThoseOfVersionThree() {
+    void manifestWithNewerSessionsMatchesFormatVersionThree() {
         CheckpointManifest manifest = new CheckpointManifest(
                 7,
                 0x1234,
@@ -204,12 +204,12 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void aDirectoryOfNewerSoftwareIsNotOpened() throws IOException {
+    void refusesDirectoryWrittenByNewerRelease() throws IOException {
         byte[] bytes = new byte[80];
         byte[] head = hex("454B56434B4D0D0A 00000004 00000050");
         System.arraycopy(head, 0, bytes, 0, head.length);
         Path manifest = Path.of("/d/0000000000000001.manifest");
-        // With a wrong checksum it is damage.
+        // An unknown version with a wrong checksum counts as damage, not as a newer format.
         CheckpointDirectory opened = CheckpointDirectory.open(files.put(manifest, bytes), Path.of("/d"), 7);
         assertThat(opened.damaged())
                 .containsExactly("checkpoint file /d/0000000000000001.manifest, offset 8:"
@@ -226,7 +226,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void contentsOfAnyLengthComeBackAcrossBlocks() throws IOException {
+    void readsBackContentsThatSpanBlocks() throws IOException {
         Random random = new Random(1);
         List<byte[]> pieces = new ArrayList<>();
         List<Long> numbers = new ArrayList<>();
@@ -258,7 +258,7 @@ class CheckpointFormatTest {
     }
 
     @Test
-    void aLengthIsAtMostWhatIsLeft() throws IOException {
+    void rejectsLengthThatExceedsRemainingFileSize() throws IOException {
         CheckpointFile file = write(CheckpointFile.Kind.SESSIONS, 0, out -> {
             out.putVarint(1_000_000);
             out.putByte(0);

@@ -14,7 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class StorageEngineTest {
 
-    /** What runs in a JVM without the flags. */
+    /**
+     * The main class of a child JVM that checks the engines and prints the result. Each test chooses the JVM's flags.
+     */
     static final class StartCheck {
         private StartCheck() {}
 
@@ -36,14 +38,17 @@ class StorageEngineTest {
     }
 
     @Test
-    void namesTheFlagsAndTheAlternativeInAJvmWithoutThem() throws Exception {
+    void reportsRequiredFlagsAndHeapEngineIfFlagsAreMissing() throws Exception {
         assertThat(startCheckInAJvmWith())
                 .contains(StorageEngine.requiredFlags(Runtime.version().feature()))
                 .contains("StorageEngine.HEAP")
                 .doesNotContain("started");
     }
 
-    /** Chronicle would compile a class; without access to the compiler it can only start with the one we bring. */
+    /**
+     * Chronicle normally compiles a class at startup. The child JVM's flags do not give Chronicle access to the
+     * compiler, so the engine starts only if Chronicle uses the precompiled {@link ChronicleMutableState}.
+     */
     @Test
     void needsNoCompiler() throws Exception {
         assertThat(startCheckInAJvmWith(
@@ -53,7 +58,7 @@ class StorageEngineTest {
     }
 
     @Test
-    void namesTheModuleThatARuntimeLacks() throws Exception {
+    void reportsMissingModule() throws Exception {
         assertThat(startCheckInAJvmWith("--limit-modules=java.logging,java.management,java.naming,jdk.unsupported"))
                 .contains("lacks the module java.compiler")
                 .contains("--add-modules")
@@ -74,7 +79,7 @@ class StorageEngineTest {
     }
 
     @Test
-    void newerJvmsGetFlagsThatOlderOnesRefuse() {
+    void requiredFlagsDependOnJavaVersion() {
         assertThat(StorageEngine.requiredFlags(17)).doesNotContain("--enable-native-access");
         assertThat(StorageEngine.requiredFlags(22))
                 .contains("--enable-native-access")

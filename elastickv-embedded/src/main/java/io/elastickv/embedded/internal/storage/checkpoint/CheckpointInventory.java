@@ -21,40 +21,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which checkpoints a directory has, which of its files they need, and which of those are known to be good.
- * Thread-safe: everything that changes what is there happens under one lock; the contents of files are read and written
- * without it.
+ * Tracks the checkpoints in a directory, the data files that each checkpoint needs, and the files that are known to be
+ * intact.
+ *
+ * <p>This class is thread-safe. Checkpoints are published and deleted under this object's lock. The contents of data
+ * files are read and written without the lock.
  */
-final class CheckpointCatalog {
+final class CheckpointInventory {
 
-    private static final Logger LOG = LoggerFactory.getLogger(CheckpointCatalog.class);
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointInventory.class);
 
     private final NodeFiles files;
     private final Path directory;
     private final int groupId;
 
-    /** Complete as far as is known, by index. */
+    /** The checkpoints in which no damage has been found, by log index. */
     private final TreeMap<Long, CheckpointManifest> manifests = new TreeMap<>();
-    /** Damaged, by index: kept until there is a newer good one. */
+    /** The log indexes of damaged checkpoints. A damaged checkpoint is kept until a newer intact checkpoint exists. */
     private final TreeSet<Long> damagedManifests = new TreeSet<>();
 
     private final List<String> damage = new ArrayList<>();
-    /** Names of all files with contents on disk, and their numbers. */
-    private final Map<String, Long> present = new HashMap<>();
-    /** Being written or received. */
+    /** Maps the name of each data file on disk to the file's number. */
+    private final Map<String, Long> dataFiles = new HashMap<>();
+    /** The names of the data files that are being written or received. */
     private final Set<String> unfinished = new HashSet<>();
-    /** Written or verified by this process: to be used again without a look. */
+    /**
+     * The numbers of the files that this process has written or verified. A new checkpoint may reuse these files
+     * without reading them again.
+     */
     private final Set<Long> trusted = new HashSet<>();
 
-    private record Held(CheckpointManifest manifest, int count) {}
+    private record HoldCount(CheckpointManifest manifest, int count) {}
 
-    /** By the number of the file of sessions, which no two checkpoints have in common. */
-    private final Map<Long, Held> holds = new HashMap<>();
+    /**
+     * The checkpoints whose files must not be deleted. The key is the number of the checkpoint's sessions file, which
+     * is unique to each checkpoint.
+     */
+    private final Map<Long, HoldCount> holds = new HashMap<>();
 
     private long lastNumber;
     private boolean writing;
 
-    CheckpointCatalog(NodeFiles files, Path directory, int groupId) {
+    CheckpointInventory(NodeFiles files, Path directory, int groupId) {
         this.files = files;
         this.directory = directory;
         this.groupId = groupId;
@@ -71,8 +79,8 @@ final class CheckpointCatalog {
                 removed = true;
             } else if (name.endsWith(CheckpointFormat.MANIFEST_SUFFIX)) {
                 openManifest(name);
-            } else if (isContents(name)) {
-                present.put(name, numberOf(name));
+            } else if (isDataFile(name)) {
+                dataFiles.put(name, numberOf(name));
                 lastNumber = Math.max(lastNumber, numberOf(name));
             } else {
                 LOG.warn("ignoring {} because it is not a checkpoint file", directory.resolve(name));
@@ -82,7 +90,8 @@ final class CheckpointCatalog {
         for (CheckpointManifest manifest : all) {
             checkFiles(manifest);
         }
-        // What a damaged manifest names may be all that is left of something: somebody should see it first.
+        // A file that a damaged manifest refers to may be the last copy of its data, so keep all files for an operator
+        // to inspect.
         if (damagedManifests.isEmpty()) {
             removed |= deleteUnneeded();
         }
@@ -91,7 +100,10 @@ final class CheckpointCatalog {
         }
     }
 
-    /** Makes the directory if it is missing. What is durable in a directory is lost with the directory's own name. */
+    /**
+     * Creates the directory if it is missing. Also syncs the parent directories, because a crash that loses the
+     * directory's entry in its parent loses even the synced files inside the directory.
+     */
     synchronized void ensureDirectory() throws IOException {
         if (files.exists(directory)) {
             return;
@@ -152,7 +164,7 @@ final class CheckpointCatalog {
     private void checkFiles(CheckpointManifest manifest) throws IOException {
         for (CheckpointFile file : manifest.files()) {
             Path path = directory.resolve(file.name());
-            String what;
+            String problem;
             long offset = 0;
             try (NodeFile opened = files.openForReading(path)) {
                 long size = opened.size();
@@ -160,12 +172,12 @@ final class CheckpointCatalog {
                     continue;
                 }
                 offset = Math.min(size, file.length());
-                what = "the file has " + size + " bytes, but the manifest lists " + file.length();
+                problem = "the file has " + size + " bytes, but the manifest lists " + file.length();
             } catch (NoSuchFileException e) {
-                what = "the file is missing";
+                problem = "the file is missing";
             }
             exclude(manifest);
-            addDamage("checkpoint file " + path + ", offset " + offset + ": " + what);
+            addDamage("checkpoint file " + path + ", offset " + offset + ": " + problem);
             return;
         }
     }
@@ -175,10 +187,10 @@ final class CheckpointCatalog {
         damagedManifests.add(manifest.index());
     }
 
-    private void addDamage(String what) {
-        if (!damage.contains(what)) {
-            damage.add(what);
-            LOG.warn("{}", what);
+    private void addDamage(String problem) {
+        if (!damage.contains(problem)) {
+            damage.add(problem);
+            LOG.warn("{}", problem);
         }
     }
 
@@ -190,7 +202,7 @@ final class CheckpointCatalog {
         return List.copyOf(damage);
     }
 
-    /** All checkpoints that need this file are damaged. */
+    /** Marks every checkpoint that refers to {@code file} as damaged. */
     synchronized void reportDamage(CheckpointFile file, CheckpointDamagedException problem) {
         trusted.remove(file.number());
         for (CheckpointManifest manifest : List.copyOf(manifests.values())) {
@@ -205,7 +217,7 @@ final class CheckpointCatalog {
         trusted.add(file.number());
     }
 
-    /** Begins a write; returns the newest checkpoint. */
+    /** Registers the start of a checkpoint write. Returns the newest existing checkpoint, or null if there is none. */
     synchronized @Nullable CheckpointManifest beginWrite(long index) {
         if (writing) {
             throw new IllegalStateException(directory + ": another checkpoint is already being written");
@@ -228,36 +240,37 @@ final class CheckpointCatalog {
         return trusted.contains(file.number());
     }
 
-    /** A number that no file has, or had in this process. */
+    /** Returns a file number that no existing file has and that this process has not used before. */
     synchronized long newNumber() {
         return ++lastNumber;
     }
 
-    /** A file that comes into being and is not to be deleted as unneeded. */
-    synchronized void begin(String name, long number) {
+    /** Registers a data file that is about to be created, so that a cleanup does not delete the file. */
+    synchronized void addUnfinished(String name, long number) {
         unfinished.add(name);
-        present.put(name, number);
+        dataFiles.put(name, number);
     }
 
-    /** Deletes a file that came to nothing. */
+    /** Deletes an unfinished data file after its write or transfer was aborted. */
     synchronized void discard(String name) {
         if (!unfinished.remove(name)) {
-            return; // a manifest may name it
+            return; // A manifest may refer to the file.
         }
         if (deleteQuietly(directory.resolve(name))) {
-            present.remove(name);
+            dataFiles.remove(name);
         }
     }
 
     /**
-     * Makes a checkpoint of files whose contents are durable.
+     * Writes the manifest to disk, which completes the checkpoint. The caller must have synced the contents of the data
+     * files.
      *
-     * @return the checkpoint there is of its index, which is another one if there was one
+     * @return {@code manifest}, or the existing checkpoint if the directory already has a checkpoint at the same index
      */
     synchronized CheckpointManifest publish(CheckpointManifest manifest) throws IOException {
-        CheckpointManifest already = manifests.get(manifest.index());
-        if (already != null) {
-            return already;
+        CheckpointManifest existing = manifests.get(manifest.index());
+        if (existing != null) {
+            return existing;
         }
         Path temporary = directory.resolve(String.format("%016x", newNumber()) + CheckpointFormat.TEMPORARY_SUFFIX);
         byte[] bytes = manifest.encode();
@@ -269,14 +282,15 @@ final class CheckpointCatalog {
                 }
                 file.force(true);
             }
-            // The files' names first: a manifest must not be there without them.
+            // Sync the directory entries of the data files first, so that a crash cannot leave a manifest without its
+            // files.
             files.forceDirectory(directory);
             files.move(temporary, directory.resolve(manifest.name()));
         } catch (IOException e) {
             deleteQuietly(temporary);
             throw e;
         }
-        // From here on it may be found after a crash, so its files must stay, whatever happens.
+        // The renamed manifest may survive a crash, so its data files must be kept even if the next sync fails.
         damagedManifests.remove(manifest.index());
         for (CheckpointFile file : manifest.files()) {
             unfinished.remove(file.name());
@@ -286,7 +300,8 @@ final class CheckpointCatalog {
         try {
             files.forceDirectory(directory);
         } catch (IOException e) {
-            // Not known to be durable, so nothing may be deleted or forgotten for it.
+            // The checkpoint may not be durable, so older checkpoints and log entries must not be deleted because of
+            // it.
             manifests.remove(manifest.index());
             damagedManifests.add(manifest.index());
             throw e;
@@ -294,7 +309,10 @@ final class CheckpointCatalog {
         return manifest;
     }
 
-    /** False if it is still there; {@link #retain} tries again if it has contents, the next start in any case. */
+    /**
+     * Tries to delete a file, and returns false if the deletion failed. In that case, {@link #retain} tries again for a
+     * data file, and the next start tries again for both data files and temporary files.
+     */
     private boolean deleteQuietly(Path file) {
         try {
             if (files.exists(file)) {
@@ -307,20 +325,24 @@ final class CheckpointCatalog {
         }
     }
 
-    /** False if it is gone. */
+    /**
+     * Protects a checkpoint's files from deletion until {@link #release} is called. Returns false if the checkpoint is
+     * not available because it was deleted or is damaged.
+     */
     synchronized boolean hold(CheckpointManifest manifest) {
-        CheckpointManifest here = manifests.get(manifest.index());
+        CheckpointManifest current = manifests.get(manifest.index());
         long id = idOf(manifest);
-        if ((here == null || idOf(here) != id) && !holds.containsKey(id)) {
+        if ((current == null || idOf(current) != id) && !holds.containsKey(id)) {
             return false;
         }
-        holds.merge(id, new Held(manifest, 1), (held, one) -> new Held(held.manifest(), held.count() + 1));
+        holds.merge(id, new HoldCount(manifest, 1), (held, one) -> new HoldCount(held.manifest(), held.count() + 1));
         return true;
     }
 
-    synchronized void letGo(CheckpointManifest manifest) {
+    synchronized void release(CheckpointManifest manifest) {
         holds.computeIfPresent(
-                idOf(manifest), (id, held) -> held.count() == 1 ? null : new Held(held.manifest(), held.count() - 1));
+                idOf(manifest),
+                (id, held) -> held.count() == 1 ? null : new HoldCount(held.manifest(), held.count() - 1));
     }
 
     private static long idOf(CheckpointManifest manifest) {
@@ -332,7 +354,7 @@ final class CheckpointCatalog {
         throw new IllegalArgumentException("the checkpoint has no sessions file");
     }
 
-    /** Deletes the checkpoints before {@code index}, if there are any. */
+    /** Deletes the checkpoints before {@code index}, provided that a checkpoint exists at that index. */
     synchronized void deleteBefore(long index) throws IOException {
         if (manifests.containsKey(index) && manifests.firstKey() < index) {
             retain(manifests.tailMap(index).size());
@@ -344,21 +366,24 @@ final class CheckpointCatalog {
         trusted.clear();
     }
 
-    /** Manifests go first, durably: one without its files would look like damage. */
+    /**
+     * Deletes all but the newest {@code count} checkpoints. The deletion of the manifests is synced before any data
+     * file is deleted, because a manifest without its files would look damaged after a crash.
+     */
     synchronized void retain(int count) throws IOException {
-        List<Long> doomed = new ArrayList<>();
+        List<Long> obsolete = new ArrayList<>();
         int kept = 0;
         for (CheckpointManifest manifest : manifests.descendingMap().values()) {
             if (kept++ >= count) {
-                doomed.add(manifest.index());
+                obsolete.add(manifest.index());
             }
         }
         for (long index : damagedManifests) {
             if (!manifests.isEmpty() && manifests.lastKey() > index) {
-                doomed.add(index);
+                obsolete.add(index);
             }
         }
-        for (long index : doomed) {
+        for (long index : obsolete) {
             Path path = directory.resolve(CheckpointFormat.manifestName(index));
             if (files.exists(path)) {
                 files.delete(path);
@@ -366,7 +391,7 @@ final class CheckpointCatalog {
             manifests.remove(index);
             damagedManifests.remove(index);
         }
-        if (!doomed.isEmpty()) {
+        if (!obsolete.isEmpty()) {
             files.forceDirectory(directory);
         }
         if (damagedManifests.isEmpty() && deleteUnneeded()) {
@@ -374,12 +399,12 @@ final class CheckpointCatalog {
         }
     }
 
-    /** Deletes the files that no checkpoint needs; whether there were any. */
+    /** Deletes the data files that no checkpoint needs, and returns whether there were any. */
     private boolean deleteUnneeded() throws IOException {
         Set<String> needed = new HashSet<>(unfinished);
         manifests.values().forEach(manifest -> addNames(manifest, needed));
         holds.values().forEach(held -> addNames(held.manifest(), needed));
-        List<String> unneeded = new ArrayList<>(present.keySet());
+        List<String> unneeded = new ArrayList<>(dataFiles.keySet());
         unneeded.removeAll(needed);
         unneeded.sort(Comparator.naturalOrder());
         for (String name : unneeded) {
@@ -387,7 +412,7 @@ final class CheckpointCatalog {
             if (files.exists(path)) {
                 files.delete(path);
             }
-            trusted.remove(present.remove(name));
+            trusted.remove(dataFiles.remove(name));
         }
         return !unneeded.isEmpty();
     }
@@ -398,20 +423,20 @@ final class CheckpointCatalog {
 
     synchronized void delete() throws IOException {
         List<String> names = new ArrayList<>(files.list(directory));
-        // Manifests first, as above.
+        // Delete the manifests first, because a manifest without its files would look damaged after a crash.
         names.sort(Comparator.comparing((String name) -> !name.endsWith(CheckpointFormat.MANIFEST_SUFFIX))
                 .thenComparing(Comparator.naturalOrder()));
-        boolean manifestsGone = false;
+        boolean manifestsDeleted = false;
         for (String name : names) {
-            if (!manifestsGone && !name.endsWith(CheckpointFormat.MANIFEST_SUFFIX)) {
-                manifestsGone = true;
+            if (!manifestsDeleted && !name.endsWith(CheckpointFormat.MANIFEST_SUFFIX)) {
+                manifestsDeleted = true;
                 files.forceDirectory(directory);
             }
             files.delete(directory.resolve(name));
         }
         manifests.clear();
         damagedManifests.clear();
-        present.clear();
+        dataFiles.clear();
         files.delete(directory);
         Path parent = directory.getParent();
         if (parent != null) {
@@ -419,7 +444,7 @@ final class CheckpointCatalog {
         }
     }
 
-    private static boolean isContents(String name) {
+    private static boolean isDataFile(String name) {
         for (CheckpointFile.Kind kind : CheckpointFile.Kind.values()) {
             if (name.endsWith(kind.suffix) && hex(name, kind.suffix) != null) {
                 return true;
