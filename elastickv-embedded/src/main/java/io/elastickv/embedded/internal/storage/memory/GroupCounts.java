@@ -190,6 +190,6 @@ final class GroupCounts {
     }
 
     private static long bytesOf(ByteKey prefix) {
-        return GROUP_OVERHEAD_BYTES + prefix.bytes.length;
+        return (long) GROUP_OVERHEAD_BYTES + prefix.bytes.length;
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.engine.Page;
 import java.util.Arrays;
 import java.util.List;
@@ -88,6 +89,33 @@ final class KeyPage {
                 into.add(Arrays.copyOf(key, keyLength));
             }
         }
+    }
+
+    /**
+     * Appends the page's keys in an interval to a list, until the list has {@code limit} elements.
+     *
+     * @return whether the following page may contribute further keys
+     */
+    static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
+        KeyPage keys = new KeyPage(page, 0);
+        keys.seek(interval.from());
+        // The prefix that the first record omits is also a prefix of the key that was sought.
+        byte[] previous = interval.from();
+        byte[] to = interval.to();
+        for (int at = keys.start; at < keys.length; at = keys.end) {
+            keys.readRecord(at);
+            byte[] key = Arrays.copyOf(previous, keys.shared + keys.end - keys.suffix);
+            System.arraycopy(keys.bytes, keys.suffix, key, keys.shared, keys.end - keys.suffix);
+            if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
+                return false;
+            }
+            into.add(key);
+            if (into.size() == limit) {
+                return false;
+            }
+            previous = key;
+        }
+        return true;
     }
 
     /** Replaces the contents of a page. The keys must be sorted and distinct. */

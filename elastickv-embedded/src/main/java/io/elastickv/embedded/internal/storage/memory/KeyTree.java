@@ -128,14 +128,31 @@ final class KeyTree {
 
     /** Returns up to {@code limit} keys from the start of an interval, or from its end in descending order. */
     List<byte[]> keys(KeyInterval interval, boolean reverse, int limit) {
-        long from = rank(interval.from());
-        long to = rank(interval.to());
-        if (!reverse) {
-            return slice(from, Math.min(to, from + limit));
+        if (reverse) {
+            long to = rank(interval.to());
+            List<byte[]> keys = slice(Math.max(rank(interval.from()), to - limit), to);
+            Collections.reverse(keys);
+            return keys;
         }
-        List<byte[]> keys = slice(Math.max(from, to - limit), to);
-        Collections.reverse(keys);
+        List<byte[]> keys = new ArrayList<>();
+        if (root != null && limit > 0) {
+            collect(root, interval, limit, keys);
+        }
         return keys;
+    }
+
+    /** Appends a node's keys in an interval to a list, and returns whether the next node may contribute more. */
+    private static boolean collect(Node node, KeyInterval interval, int limit, List<byte[]> into) {
+        if (node instanceof Leaf leaf) {
+            return KeyPage.read(leaf.page, interval, limit, into);
+        }
+        Branch branch = (Branch) node;
+        for (int i = branch.indexOf(interval.from()); i < branch.children.size(); i++) {
+            if (!collect(branch.children.get(i), interval, limit, into)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the keys whose rank is at least {@code from} and less than {@code to}, in a modifiable list. */

@@ -15,12 +15,10 @@ import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A store that keeps all entries in memory, either in Chronicle Map or on the heap. */
@@ -35,6 +33,7 @@ public final class MemoryStore implements ShardStore {
     private final AtomicLong logTimeMillis = new AtomicLong();
     private final OpenCaptures captures = new OpenCaptures();
     private final ExpirySearch expirySearch = new ExpirySearch(this);
+    private final RangeCounter counter = new RangeCounter(this);
     private final StoreUpkeep upkeep = new StoreUpkeep(captures::needs);
 
     /** For each bucket, the index of the last command that changed it. A checkpoint reuses unchanged buckets' files. */
@@ -44,9 +43,6 @@ public final class MemoryStore implements ShardStore {
 
     /** The last slot that this store still has. Less than {@link #firstSlot} if all slots have been handed over. */
     private volatile int lastSlot;
-
-    /** Odd while slots are moving to another store, during which the totals of {@link #table} are not valid. */
-    private final AtomicInteger handOvers = new AtomicInteger();
 
     private volatile @Nullable Throwable failure;
     private volatile boolean closed;
@@ -196,6 +192,18 @@ public final class MemoryStore implements ShardStore {
         return slot;
     }
 
+    SlotTable table() {
+        return table;
+    }
+
+    int firstSlot() {
+        return firstSlot;
+    }
+
+    int lastSlot() {
+        return lastSlot;
+    }
+
     void setLastChange(int slot, long index) {
         lastChanges.setRelease(layout.bucketOf(slot) - layout.bucketOf(firstSlot), index);
     }
@@ -232,7 +240,7 @@ public final class MemoryStore implements ShardStore {
     /** Moves the slots from {@code first} upwards to a new store whose range ends at {@code newLast}. */
     private MemoryStore handOver(int first, int newLast) {
         int last = lastSlot;
-        handOvers.incrementAndGet();
+        counter.beginHandOver();
         lastSlot = first - 1;
         MemoryStore target = newEmpty(first, newLast);
         target.commandIndex = commandIndex;
@@ -244,7 +252,7 @@ public final class MemoryStore implements ShardStore {
             table.groups.moveTo(target.table.groups, first, (prefix, slot) -> target.countPrefix(slot, prefix));
         }
         upkeep.forgetBucketsAfter(lastSlot);
-        handOvers.incrementAndGet();
+        counter.endHandOver();
         return target;
     }
 
@@ -372,62 +380,17 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public long countKeys(int first, int last) {
-        return sum(first, last, all -> all.applicationKeys.get(), Slot::applicationKeys);
+        return counter.sum(first, last, all -> all.applicationKeys.get(), Slot::applicationKeys);
     }
 
     @Override
     public long dataBytes(int first, int last) {
-        return sum(first, last, all -> all.dataBytes.get(), Slot::dataBytes);
-    }
-
-    /** Adds up a counter over a range of slots, or reads the store's total if the range covers the whole store. */
-    private long sum(int first, int last, ToLongFunction<SlotTable> total, ToLongFunction<Slot> counter) {
-        int before = handOvers.get();
-        long sum = 0;
-        if (first == firstSlot && last == lastSlot && first < last) {
-            sum = total.applyAsLong(table);
-        } else {
-            for (int number = table.next(first); number <= last; number = table.next(number + 1)) {
-                sum += read(number, reader -> reader instanceof Slot slot ? counter.applyAsLong(slot) : 0L);
-            }
-        }
-        checkNoHandOver(before, last);
-        return sum;
-    }
-
-    /** Throws unless the totals have been valid since {@link #handOvers} had the value {@code before}. */
-    private void checkNoHandOver(int before, int last) {
-        checkKept(last);
-        if (before % 2 != 0 || handOvers.get() != before) {
-            throw new SlotMovedException(last + 1);
-        }
+        return counter.sum(first, last, all -> all.dataBytes.get(), Slot::dataBytes);
     }
 
     @Override
     public long countMap(byte[] mapPrefix, int first, int last, long nowMillis) {
-        int before = handOvers.get();
-        checkKept(last);
-        SlotTable slots = table;
-        KeyInterval keys = KeyInterval.withPrefix(mapPrefix);
-        long count = 0;
-        int slot = slots.groups.nextSlot(mapPrefix, first);
-        while (slot <= last) {
-            int block = slot / GroupCounts.BLOCK_SLOTS;
-            int blockFirst = Math.max(firstSlot, block * GroupCounts.BLOCK_SLOTS);
-            int blockLast = Math.min(lastSlot, (block + 1) * GroupCounts.BLOCK_SLOTS - 1);
-            boolean wholeBlock = first <= blockFirst && slot <= blockLast && blockLast <= last;
-            if (wholeBlock && slots.nextWithExpired(slot, blockLast, nowMillis) > blockLast) {
-                count += slots.groups.count(mapPrefix, block);
-                slot = slots.groups.nextSlot(mapPrefix, blockLast + 1);
-                continue;
-            }
-            while (slot <= last && slot / GroupCounts.BLOCK_SLOTS == block) {
-                count += read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
-                slot = slots.groups.nextSlot(mapPrefix, slot + 1);
-            }
-        }
-        checkNoHandOver(before, last);
-        return count;
+        return counter.countMap(mapPrefix, first, last, nowMillis);
     }
 
     @Override

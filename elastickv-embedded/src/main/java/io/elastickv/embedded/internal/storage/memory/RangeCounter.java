@@ -1,0 +1,80 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.SlotMovedException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToLongFunction;
+
+/** Adds up the counters of a {@link MemoryStore} over a range of slots. Thread-safe. */
+final class RangeCounter {
+
+    private final MemoryStore store;
+
+    /** Odd while slots are moving to another store, during which the store's totals are not valid. */
+    private final AtomicInteger handOvers = new AtomicInteger();
+
+    RangeCounter(MemoryStore store) {
+        this.store = store;
+    }
+
+    /** Makes counts throw {@link SlotMovedException} until {@link #endHandOver}, so that their callers retry. */
+    void beginHandOver() {
+        handOvers.incrementAndGet();
+    }
+
+    void endHandOver() {
+        handOvers.incrementAndGet();
+    }
+
+    /** Adds up a counter over a range of slots, or reads the store's total if the range covers the whole store. */
+    long sum(int first, int last, ToLongFunction<SlotTable> total, ToLongFunction<Slot> counter) {
+        int before = handOvers.get();
+        long sum = 0;
+        if (first == store.firstSlot() && last == store.lastSlot() && first < last) {
+            sum = total.applyAsLong(store.table());
+        } else {
+            for (int number = store.table().next(first);
+                    number <= last;
+                    number = store.table().next(number + 1)) {
+                sum += store.read(number, reader -> reader instanceof Slot slot ? counter.applyAsLong(slot) : 0L);
+            }
+        }
+        checkNoHandOver(before, last);
+        return sum;
+    }
+
+    /** Throws unless the totals have been valid since {@link #handOvers} had the value {@code before}. */
+    private void checkNoHandOver(int before, int last) {
+        store.checkKept(last);
+        if (before % 2 != 0 || handOvers.get() != before) {
+            throw new SlotMovedException(last + 1);
+        }
+    }
+
+    /** See {@link MemoryStore#countMap}. */
+    long countMap(byte[] mapPrefix, int first, int last, long nowMillis) {
+        int before = handOvers.get();
+        store.checkKept(last);
+        SlotTable slots = store.table();
+        KeyInterval keys = KeyInterval.withPrefix(mapPrefix);
+        long count = 0;
+        int slot = slots.groups.nextSlot(mapPrefix, first);
+        while (slot <= last) {
+            int block = slot / GroupCounts.BLOCK_SLOTS;
+            int blockFirst = Math.max(store.firstSlot(), block * GroupCounts.BLOCK_SLOTS);
+            int blockLast = Math.min(store.lastSlot(), (block + 1) * GroupCounts.BLOCK_SLOTS - 1);
+            boolean wholeBlock = first <= blockFirst && slot <= blockLast && blockLast <= last;
+            if (wholeBlock && slots.nextWithExpired(slot, blockLast, nowMillis) > blockLast) {
+                count += slots.groups.count(mapPrefix, block);
+                slot = slots.groups.nextSlot(mapPrefix, blockLast + 1);
+                continue;
+            }
+            while (slot <= last && slot / GroupCounts.BLOCK_SLOTS == block) {
+                count += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+                slot = slots.groups.nextSlot(mapPrefix, slot + 1);
+            }
+        }
+        checkNoHandOver(before, last);
+        return count;
+    }
+}
