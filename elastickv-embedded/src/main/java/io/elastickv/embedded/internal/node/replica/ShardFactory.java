@@ -131,7 +131,7 @@ public final class ShardFactory {
             }
             CheckpointDirectory kept =
                     handed != null && handed.live() && log.group(group).isUnwritten()
-                            ? CheckpointDirectory.yetToBeMade(parts.files(), parts.checkpoints(group), group)
+                            ? CheckpointDirectory.createLazily(parts.files(), parts.checkpoints(group), group)
                             : null;
             ShardRecovery.Recovered recovered;
             if (kept != null) {

@@ -73,7 +73,7 @@ public final class CheckpointDirectory {
      *
      * @return the new instance, or null if the directory already exists
      */
-    public static @Nullable CheckpointDirectory yetToBeMade(NodeFiles files, Path directory, int groupId)
+    public static @Nullable CheckpointDirectory createLazily(NodeFiles files, Path directory, int groupId)
             throws IOException {
         return files.exists(directory) ? null : new CheckpointDirectory(files, directory, groupId);
     }
