@@ -14,13 +14,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param expected for a compare-and-set, the value that the key must have, or null if the key must be absent
  * @param value for a write, the new value
+ * @param inPartition the operation if the key is a partition, and otherwise null
  */
 record Call(
         Kind kind,
         Keys.Key key,
         @Nullable String expected,
         @Nullable String value,
-        long ttlMillis) {
+        long ttlMillis,
+        @Nullable InPartition inPartition) {
+
+    /** An operation on a partition. */
+    record InPartition(Partition partition, PartitionRequest request) {}
+
+    Call(Kind kind, Keys.Key key, @Nullable String expected, @Nullable String value, long ttlMillis) {
+        this(kind, key, expected, value, ttlMillis, null);
+    }
 
     enum Kind {
         GET,
@@ -30,19 +39,27 @@ record Call(
         INCREMENT,
         GET_PAIR,
         PUT_PAIR,
+        READ_PARTITION,
+        WRITE_PARTITION,
         /** A command that is sent to the wrong group. The group must reject the command when applying it. */
         MISROUTED;
 
         boolean reads() {
-            return this == GET || this == GET_PAIR;
+            return this == GET || this == GET_PAIR || this == READ_PARTITION;
         }
     }
 
     Query query() {
+        if (inPartition != null) {
+            return inPartition.partition.query(inPartition.request);
+        }
         return kind == Kind.GET ? new Query.Get(key.bytes()) : new Query.GetMany(List.of(key.bytes(), key.twin()));
     }
 
     Command command() {
+        if (inPartition != null) {
+            return inPartition.partition.command(inPartition.request);
+        }
         return switch (kind) {
             case PUT, MISROUTED -> put(key.bytes(), Precondition.ALWAYS);
             case CAS ->

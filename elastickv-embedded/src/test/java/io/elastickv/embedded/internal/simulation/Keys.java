@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 
 /** The few keys for which all clients contend, and their assignment to groups. */
@@ -21,7 +22,9 @@ final class Keys {
         /** Clients increment and get the key. */
         COUNTER,
         /** Clients always write the key together with a second key. */
-        PAIR
+        PAIR,
+        /** The key is the prefix of a {@link Partition}. */
+        PARTITION
     }
 
     /**
@@ -40,7 +43,7 @@ final class Keys {
     static {
         for (int group = 0; group < MAX_GROUPS; group++) {
             List<Key> keys = new ArrayList<>();
-            for (Use use : Use.values()) {
+            for (Use use : EnumSet.range(Use.REGISTER, Use.PAIR)) {
                 int count = use == Use.PAIR ? 1 : use == Use.REGISTER ? 4 : 2;
                 for (int i = 0; count > 0; i++) {
                     String tag = "{" + use.name().charAt(0) + i + "}";
@@ -54,7 +57,7 @@ final class Keys {
             BY_GROUP.add(List.copyOf(keys));
         }
         List<Key> everywhere = new ArrayList<>();
-        for (Use use : Use.values()) {
+        for (Use use : EnumSet.range(Use.REGISTER, Use.PAIR)) {
             int count = use == Use.REGISTER ? 5 : use == Use.COUNTER ? 3 : 2;
             for (int i = 0; i < count; i++) {
                 everywhere.add(key(0, use, "{" + use.name().charAt(0) + i + "}"));

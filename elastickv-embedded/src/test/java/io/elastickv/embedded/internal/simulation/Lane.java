@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.KnownOwners;
@@ -36,6 +37,9 @@ final class Lane {
     /** The node that receives all requests, or -1 to use the presumed leader or a random node. */
     private final int onlyNode;
 
+    /** Whether this lane executes the operations of the {@link PartitionWorkload}. */
+    boolean usesPartitions;
+
     // The state of the operation in progress.
     private @Nullable Call call;
     private @Nullable Session session;
@@ -58,6 +62,8 @@ final class Lane {
     private boolean openingSession;
     /** The log time that must be reached before the current read can be answered, or 0 if there is none. */
     private long timeNeeded;
+    /** The log time that was reached for the current read, or 0. A range read keeps this time when it is repeated. */
+    private long timeReached;
 
     Lane(Simulation simulation, Client client, int process, int onlyNode, SplittableRandom random) {
         this.simulation = simulation;
@@ -83,13 +89,12 @@ final class Lane {
 
     void think() {
         long pause = simulation.scenario.pauseNanos(simulation.time.now());
-        simulation.time.after(
-                1 + pause + random.nextLong(simulation.isBusy() ? 2 * MILLI : 2 * simulation.scenario.thinkNanos),
-                () -> {
-                    if (simulation.clientsActive) {
-                        begin(client.nextCall());
-                    }
-                });
+        long thinkNanos = usesPartitions ? simulation.partitions.thinkNanos() : simulation.scenario.thinkNanos;
+        simulation.time.after(1 + pause + random.nextLong(simulation.isBusy() ? 2 * MILLI : 2 * thinkNanos), () -> {
+            if (simulation.clientsActive) {
+                begin(usesPartitions ? simulation.partitions.nextCall() : client.nextCall());
+            }
+        });
     }
 
     void begin(Call next) {
@@ -105,6 +110,7 @@ final class Lane {
         attempts = 0;
         unresolved = 0;
         timeNeeded = 0;
+        timeReached = 0;
         misses = 0;
         attempt();
     }
@@ -126,7 +132,8 @@ final class Lane {
         if (timeNeeded != 0) {
             command(node, Envelope.of(new Command.AdvanceTime(timeNeeded)), answer);
         } else if (current.kind().reads()) {
-            query(node, current.query(), answer);
+            Query query = current.query();
+            query(node, query instanceof RangeQuery.InSlot range ? range.asOf(timeReached) : query, answer);
         } else {
             Session mine = session;
             if (mine == null) {
@@ -143,6 +150,7 @@ final class Lane {
                 }
                 unresolved++;
                 answer.counts = true;
+                answer.lost = usesPartitions && attempts == 1 && random.nextInt(16) == 0;
                 boolean atHome = home == group;
                 long answered = atHome ? mine.ackedBelow(sequence) : ackedBelow;
                 long opened = atHome ? 0 : mine.openedMillis;
@@ -150,7 +158,9 @@ final class Lane {
             }
         }
         int waited = attempt;
-        long patience = simulation.scenario.electionNanos / 4 + random.nextLong(simulation.scenario.electionNanos);
+        long patience = answer.lost
+                ? 1 + random.nextLong(50 * MILLI)
+                : simulation.scenario.electionNanos / 4 + random.nextLong(simulation.scenario.electionNanos);
         simulation.time.after(patience, () -> {
             if (waited == attempt && call != null) {
                 client.forgetLeader(answer.toGroup);
@@ -226,6 +236,8 @@ final class Lane {
         private final int toGroup = group;
         /** Whether this attempt carries the client's command, and may therefore have taken effect. */
         boolean counts;
+        /** Whether the connection breaks before the response arrives, so that the client retries soon. */
+        boolean lost;
 
         Answer(int ofAttempt, int node) {
             this.ofAttempt = ofAttempt;
@@ -235,7 +247,7 @@ final class Lane {
         @SuppressWarnings("ReferenceEquality") // Equal operations must be distinguished.
         private void back(Runnable action) {
             simulation.network.call(node, client.end, () -> {
-                if (call == ofCall) {
+                if (call == ofCall && !lost) {
                     action.run();
                 }
             });
@@ -327,6 +339,7 @@ final class Lane {
         }
         if (!answer.counts) {
             if (answer.ofAttempt == attempt) {
+                timeReached = timeNeeded;
                 timeNeeded = 0; // The log time has advanced.
                 again(0);
             }
@@ -357,9 +370,17 @@ final class Lane {
     private void onAnswered(QueryResult result) {
         Call current = Objects.requireNonNull(call);
         long now = simulation.time.now();
+        Call.InPartition inPartition = current.inPartition();
         if (result instanceof QueryResult.NeedsTime needs) {
             timeNeeded = needs.millis();
+            if (inPartition != null && inPartition.request().isRange()) {
+                simulation.partitions.coverage.count(RangeCoverage.Situation.READ_OF_EXPIRED_KEY);
+            }
             again(0);
+        } else if (inPartition != null) {
+            simulation.partitions.answered(inPartition, result, startedNanos);
+            simulation.readsSeen++;
+            end();
         } else if (result instanceof QueryResult.Value value) {
             saw(current, text(value.value()), now);
         } else if (result instanceof QueryResult.Values values) {
@@ -435,6 +456,11 @@ final class Lane {
             case DELETE -> {
                 boolean existed = result instanceof CommandResult.Written written && written.applied();
                 ended = Operation.delete(process, key, existed, startedNanos, now);
+            }
+            case WRITE_PARTITION -> {
+                simulation.partitions.written(
+                        Objects.requireNonNull(current.inPartition()), outcome, result, startedNanos);
+                return;
             }
             case INCREMENT -> {
                 long made = result instanceof CommandResult.Incremented incremented ? incremented.value() : 0;

@@ -83,6 +83,11 @@ class Mutation {
         return true;
     }
 
+    /** Returns whether the replica confirms this particular read with the other replicas. */
+    boolean confirms(Replica replica, Query query) {
+        return readsAreConfirmed();
+    }
+
     /** Returns whether a command with an unknown outcome, such as after a leader change, is reported as not applied. */
     boolean unknownIsNotApplied() {
         return false;
@@ -100,6 +105,11 @@ class Mutation {
 
     /** Returns whether the bug shows only when shards split, merge and move. */
     boolean needsElasticity() {
+        return false;
+    }
+
+    /** Returns whether the bug shows only in operations on partitions. */
+    boolean needsPartitions() {
         return false;
     }
 

@@ -35,20 +35,30 @@ class PlantedBugsTest {
     @ParameterizedTest
     @EnumSource
     void aPlantedBugIsFound(PlantedBug bug) {
+        search(bug, bug.mutation, SHOWN_BY.getOrDefault(bug, 1), "");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPlantedRangeBugIsFoundInTheHistoryOfAPartition(PlantedRangeBug bug) {
+        search(bug, bug.mutation, 1, PartitionWorkload.PROPERTY);
+    }
+
+    /** Runs seeds until one reports a violation whose message starts with {@code property}. */
+    private static void search(Enum<?> bug, Mutation mutation, int firstSeed, String property) {
         String found = null;
-        int seed = SHOWN_BY.getOrDefault(bug, 1);
+        int seed = firstSeed;
         int next = seed == 1 ? 2 : 1;
         int stuck = 0;
         long began = System.nanoTime();
         while (true) {
             try {
-                new Simulation(new Scenario(seed, bug.mutation, bug.mutation.needsElasticity()), bug.mutation, null)
-                        .run();
+                new Simulation(new Scenario(seed, mutation, mutation.needsElasticity()), mutation, null).run();
             } catch (Violation e) {
                 String message = String.valueOf(e.getMessage());
-                if (message.startsWith("liveness") && !bug.mutation.onlyViolatesLiveness()) {
+                if (message.startsWith("liveness") && !mutation.onlyViolatesLiveness()) {
                     stuck++;
-                } else {
+                } else if (message.startsWith(property)) {
                     found = message;
                 }
             }

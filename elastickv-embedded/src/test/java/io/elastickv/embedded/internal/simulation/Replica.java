@@ -7,6 +7,8 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangePage;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.replica.ShardRecovery;
@@ -32,6 +34,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -208,14 +211,27 @@ final class Replica implements StateMachine, GroupListener {
     }
 
     void read(Query query, Reply reply) {
-        if (!simulation.mutation.readsAreConfirmed()) {
+        if (!simulation.mutation.confirms(this, query)) {
             reply.answered(machine.query(query, group.clockMillis()));
             return;
         }
         group.read(new ReadCallback() {
             @Override
             public void ready(long leaderWallMillis) {
-                reply.answered(simulation.mutation.answer(query, machine.query(query, leaderWallMillis)));
+                Runnable answer =
+                        () -> reply.answered(simulation.mutation.answer(query, machine.query(query, leaderWallMillis)));
+                if (query instanceof RangeQuery.Count) {
+                    // A real node counts on another thread, so the shard can change after the read was confirmed.
+                    process.background(() -> {
+                        if (process.replica(groupId) == Replica.this) {
+                            answer.run();
+                        } else {
+                            reply.refused(null);
+                        }
+                    });
+                } else {
+                    answer.run();
+                }
             }
 
             @Override
@@ -261,6 +277,7 @@ final class Replica implements StateMachine, GroupListener {
         boolean first = simulation.oracle.applied(groupId, member, index, core.termAt(index), core.term(), digest);
         if (first && simulation.scenario.elastic && groupId != Catalog.GROUP) {
             simulation.served.applied(groupId, machine.ownership(), payload, (CommandResult) result);
+            simulation.partitions.coverage.applied(this, payload, (CommandResult) result);
         }
         simulation.note(digest);
         return result;
@@ -285,6 +302,12 @@ final class Replica implements StateMachine, GroupListener {
                 digest = Oracle.mix(digest, value.value().expiresAtMillis());
             } else {
                 digest = Oracle.mix(digest, 0);
+            }
+        }
+        for (Partition partition : simulation.scenario.partitions ? Partition.ALL : List.<Partition>of()) {
+            Query all = partition.query(new PartitionRequest.Page(PartitionRequest.Range.ALL, false, Partition.KEYS));
+            if (machine.query(all, 0) instanceof RangePage page) {
+                digest = Oracle.mix(digest, partition.entries(page).hashCode());
             }
         }
         return digest;

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -31,6 +32,7 @@ final class RunStatistics {
     private long splits;
     private long requests;
     private final Map<String, Integer> ended = new TreeMap<>();
+    private final Map<RangeCoverage.Situation, Long> ranges = new EnumMap<>(RangeCoverage.Situation.class);
     private final long beganNanos = System.nanoTime();
 
     synchronized void add(Simulation simulation) {
@@ -56,6 +58,7 @@ final class RunStatistics {
         splits += simulation.splits.size();
         requests += simulation.requests;
         simulation.ended.forEach((kind, count) -> ended.merge(kind, count, Integer::sum));
+        simulation.partitions.coverage.counts.forEach((situation, count) -> ranges.merge(situation, count, Long::sum));
         undecided += simulation.histories.undecided;
     }
 
@@ -75,6 +78,10 @@ final class RunStatistics {
         return ended.getOrDefault(kindAndOutcome, 0);
     }
 
+    synchronized long reached(RangeCoverage.Situation situation) {
+        return ranges.getOrDefault(situation, 0L);
+    }
+
     synchronized long elections() {
         return elections;
     }
@@ -90,7 +97,7 @@ final class RunStatistics {
                         + " members, %,d disks lost,"
                         + " %,d sessions lost, %,d histories undecided; %,d shards split off, %,d"
                         + " operations redirected to another"
-                        + " shard, %,d requests, %s; 0 violations",
+                        + " shard, %,d requests, %s, ranges %s; 0 violations",
                 seeds,
                 wall,
                 seeds / wall,
@@ -116,6 +123,7 @@ final class RunStatistics {
                 splits,
                 moved,
                 requests,
-                ended);
+                ended,
+                ranges);
     }
 }

@@ -50,6 +50,9 @@ final class Scenario {
     /** Whether shards split, merge and move. */
     final boolean elastic;
 
+    /** Whether each client has an additional lane for the {@link PartitionWorkload}. */
+    final boolean partitions;
+
     /** The average interval between administrative requests to the placement driver. */
     final long adminRequestNanos;
 
@@ -80,6 +83,7 @@ final class Scenario {
 
     Scenario(long seed, Mutation mutation, boolean elastic) {
         this.elastic = elastic;
+        partitions = elastic && (mutation == Mutation.NONE || mutation.needsPartitions());
         Set<Fault.Kind> only = mutation.faults();
         this.seed = seed;
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L);

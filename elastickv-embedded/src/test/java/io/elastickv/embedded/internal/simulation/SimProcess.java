@@ -201,6 +201,7 @@ final class SimProcess {
             elastic.placement.end();
         }
         replicas.values().forEach(Replica::count);
+        replicas.values().forEach(simulation.partitions.coverage::crashed);
         simulation.checkpoints += figures.counts().written();
         simulation.installed += figures.counts().installed();
     }

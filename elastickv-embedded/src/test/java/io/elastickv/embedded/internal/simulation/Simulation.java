@@ -47,6 +47,7 @@ final class Simulation {
     final Network network;
     final Oracle oracle;
     final Histories histories = new Histories();
+    final PartitionWorkload partitions;
     final List<Node> nodes = new ArrayList<>();
     final List<String> nodeNames = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
@@ -109,6 +110,7 @@ final class Simulation {
         random = new SplittableRandom(scenario.seed);
         network = new Network(time, random.split(), scenario.nodes + scenario.clients + 1, scenario.maxDelayNanos);
         oracle = new Oracle();
+        partitions = new PartitionWorkload(this, new SplittableRandom(~scenario.seed));
         served = new OwnershipChecker(oracle);
         for (int i = 0; i < scenario.nodes; i++) {
             nodeNames.add("n" + (i + 1));
@@ -130,6 +132,9 @@ final class Simulation {
             clients.add(client);
             for (int lane = 0; lane < scenario.lanesPerClient; lane++) {
                 client.addLane(-1);
+            }
+            if (scenario.partitions) {
+                client.addLane(-1).usesPartitions = true;
             }
         }
         lastClient = new Client(this, scenario.clients, random.split());
@@ -274,6 +279,9 @@ final class Simulation {
         nodes.forEach(Node::start);
         clients.forEach(client -> client.lanes.forEach(Lane::think));
         evictPeriodically();
+        if (scenario.partitions) {
+            partitions.startUpkeep();
+        }
         if (scenario.elastic) {
             adminRequests.begin();
         } else {
@@ -306,6 +314,7 @@ final class Simulation {
         runFor(scenario.maxTtlMillis * MILLI + SECOND);
         readAllKeys(deadline + 20 * SECOND);
         checkLogs();
+        partitions.check();
         Violation found = histories.check();
         if (found != null) {
             throw found;
@@ -398,6 +407,12 @@ final class Simulation {
                 Call.Kind kind = key.use() == Keys.Use.PAIR ? Call.Kind.GET_PAIR : Call.Kind.GET;
                 lastClient.script.add(new Call(kind, key, null, null, 0));
                 asked++;
+            }
+            for (Partition partition : Partition.ALL) {
+                if (scenario.partitions && node.replica(ownerOf(partition.slot())) != null) {
+                    lastClient.script.add(partitions.finalRead(partition));
+                    asked++;
+                }
             }
             lastClient.next(lane);
             while (readsSeen < before + asked) {
