@@ -157,7 +157,8 @@ public final class Batch {
     public List<Step> steps() {
         if (!steps.stream().allMatch(Step.class::isInstance)) {
             throw new UnsupportedOperationException(
-                    "steps() cannot return this batch's newer kinds of steps; use actions() instead");
+                    "steps() cannot be used because this batch contains an action that is not a"
+                            + " Batch.Step, such as an increment; use actions() instead");
         }
         return steps.stream().map(Step.class::cast).toList();
     }

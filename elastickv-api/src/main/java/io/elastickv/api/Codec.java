@@ -67,7 +67,8 @@ public interface Codec<T> {
      */
     default Bytes encodePrefix(Object... components) {
         throw new UnsupportedOperationException("The codec for " + typeName()
-                + " cannot encode the first components of a key. Use OrderedCodecs.record or OrderedCodecs.tuple.");
+                + " cannot encode the first components of a key as a prefix, because its keys have no"
+                + " components. Use OrderedCodecs.record or OrderedCodecs.tuple.");
     }
 
     /**

@@ -27,10 +27,10 @@ import java.util.function.Consumer;
  * {@code listen} and {@code subscribe} then block until the watch is registered in the cluster, and every later write
  * is delivered.
  *
- * <p>If the cluster is not available within the request timeout, for example because it has not formed yet,
- * {@code listen} and {@code subscribe} return normally. The subscriber then starts as if {@link #withState} had been
- * used, and receives the current values of the watched keys as soon as the cluster is available. Further subscriptions
- * during the same outage return without waiting.
+ * <p>If the cluster is unavailable, for example because it has not formed yet, {@code listen} and {@code subscribe}
+ * block until the request timeout expires and then return without an exception. Later calls during the same outage
+ * return immediately. As soon as the cluster is available, each of these subscribers first receives the current values
+ * of the watched keys, as with {@link #withState}.
  *
  * <p>A subscriber is called on the node's callback executor, with one event at a time. A slow subscriber never delays
  * writers. A subscription survives outages of any length. It fails only if the node is closed or fails, if a key or

@@ -344,7 +344,9 @@ public final class RedisAdapter implements AutoCloseable {
             }
             if (password != null && users.containsKey(Users.DEFAULT)) {
                 throw new IllegalArgumentException(
-                        "password and user = default: remove one of them; the user's rules can contain the password");
+                        "password and user = default: both settings define the user 'default'; remove one"
+                                + " of them. To keep both a password and rules, put the password into the user's"
+                                + " rules");
             }
             return new RedisAdapter(new RedisServer(
                     node,

@@ -39,7 +39,9 @@ final class Gate {
                 inside.writeLock().unlock();
             } else {
                 LOG.warn(
-                        "A cache listener or loader is still running after {} s. It is closed without further waiting.",
+                        "Waited {} s for a running call to a cache listener or loader to return before"
+                                + " closing that listener or loader. Closing continues although the call is still"
+                                + " running.",
                         Calls.PATIENCE_SECONDS);
             }
         } catch (InterruptedException e) {

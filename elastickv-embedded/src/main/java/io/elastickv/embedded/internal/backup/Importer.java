@@ -123,7 +123,8 @@ final class Importer {
         }
         return new OutcomeUnknownException(
                 "import of " + file + ": " + writes.entriesDone() + " of " + info.entries()
-                        + " keys were written, and more may have been; repeat the import with OVER_EXISTING. "
+                        + " keys were written, and more may have been; repeat the import with"
+                        + " OVER_EXISTING, which overwrites existing keys. "
                         + cause.getMessage(),
                 cause);
     }

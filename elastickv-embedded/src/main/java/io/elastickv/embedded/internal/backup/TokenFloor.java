@@ -39,7 +39,9 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
                 throw new UnavailableException("the import did not start: " + e.getMessage(), e);
             }
             LOG.warn(
-                    "the backup is ahead of this node's clock; do not use fencing tokens before {}",
+                    "the backup's time is ahead of this node's clock, and the cluster could not be"
+                            + " advanced to that time. New fencing tokens may be lower than tokens issued before"
+                            + " the backup, so do not use fencing tokens before {}",
                     Instant.ofEpochMilli(millis));
         }
     }

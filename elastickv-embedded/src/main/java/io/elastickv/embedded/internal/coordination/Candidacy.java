@@ -62,7 +62,11 @@ final class Candidacy implements Election {
             } catch (InterruptedException | ExecutionException | UnavailableException | OverloadedException e) {
                 LOG.debug("the candidacy in election {} was interrupted", wanted.name(), e);
             } catch (InvalidRequestException e) {
-                LOG.error("this node has left election {} because its request was rejected", wanted.name(), e);
+                LOG.error(
+                        "this node has left election {} because its request to become the leader was rejected as"
+                                + " invalid",
+                        wanted.name(),
+                        e);
                 return;
             }
         }

@@ -106,7 +106,8 @@ final class TicketLease implements Grant {
             end();
         } else if (token != 0 && leftNanos() <= 0) {
             LOG.warn(
-                    "node {} has lost its grant of {} because the lease could not be renewed in time",
+                    "node {} has lost its grant of {} (a lock, permit or leadership) because the lease"
+                            + " could not be renewed in time",
                     ticket.owner(),
                     name);
             Futures.ignore(release(), "releasing a lock lease");

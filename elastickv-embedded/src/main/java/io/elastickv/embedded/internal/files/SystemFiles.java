@@ -56,7 +56,8 @@ final class SystemFiles implements NodeFiles {
                 // A directory that is writable but not readable cannot be synced. That should not prevent the node from
                 // starting.
                 LOG.warn(
-                        "cannot sync {} because it is not readable; a power failure may undo the creation of {}",
+                        "cannot sync the directory {} to disk because it is not readable; after a power"
+                                + " failure, its new subdirectory {} may be missing",
                         parent,
                         directory);
             }

@@ -84,7 +84,8 @@ public final class WaitingFiles implements NodeFiles {
     private void beginWaiting(Path path) {
         if (waitingThreads.getAndIncrement() == 0) {
             LOG.warn(
-                    "node {} cannot open {} and refuses writes for now. {}. The node then recovers without a restart.",
+                    "node {} cannot open {} and refuses writes for now. {}. Once the file can be opened,"
+                            + " the node recovers without a restart.",
                     node,
                     path,
                     FileErrors.DESCRIPTOR_ADVICE);

@@ -101,7 +101,9 @@ public final class Handshakes implements AutoCloseable {
             }
             socket.connect(to, connectMillis);
             if (to.equals(socket.getLocalSocketAddress())) {
-                throw new ConnectException("Connection refused: the system has connected a free port to itself");
+                throw new ConnectException(
+                        "Connection refused: no process listens on the port, and the operating system connected"
+                                + " the socket to itself");
             }
             prepare(socket);
             return handshake.run(socket);

@@ -90,7 +90,8 @@ final class BlockedRequests<R> implements Completion<R> {
         } else {
             failure(new UnavailableException(
                     "slot " + blocker.slot() + ": a key is locked by a transaction that was not committed or aborted in"
-                            + " time; check that the shard of the transaction's primary slot "
+                            + " time; the outcome of the transaction is stored in its primary slot, so"
+                            + " check that the shard of slot "
                             + blocker.transaction().primarySlot() + " is available, and retry"));
         }
     }

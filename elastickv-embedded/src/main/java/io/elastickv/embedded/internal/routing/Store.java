@@ -207,8 +207,8 @@ public final class Store {
     <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
         if (timeoutNanos == 0) {
             return CompletableFuture.failedFuture(new UnavailableException(
-                    "the operation timed out before its next step; time spent in your function or"
-                            + " transaction body counts too, so use withTimeout to allow more time"));
+                    "the operation timed out before its next step could start. The timeout includes the"
+                            + " time spent in your function or transaction body; use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
         call.start(requests, deadlineNanos(), new Completion<>() {

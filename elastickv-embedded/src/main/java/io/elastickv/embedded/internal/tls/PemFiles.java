@@ -53,8 +53,9 @@ public final class PemFiles {
             }
             return Contexts.of(key, chainOf(own, candidates), certificates(authorities));
         }
-        throw new IOException(privateKey + " does not have the key of the certificate: the key is corrupt or matches no"
-                + " certificate in " + certificate);
+        throw new IOException(
+                privateKey + " does not have the key of the certificate. The private key in the file is corrupt or"
+                        + " matches no certificate in " + certificate);
     }
 
     /** Sorts the certificates as TLS requires: the node's own first, then each issuer in turn, then any others. */

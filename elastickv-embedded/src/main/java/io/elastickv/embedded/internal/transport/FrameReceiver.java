@@ -158,11 +158,11 @@ final class FrameReceiver implements NodeTcp.Listener {
             context.stats().framesOfOtherClusters.increment();
             if (foreignClusterWarnings.pass(context.nanos())) {
                 log.warn(
-                        "{}: dropping messages from {} at {}: it belongs to the cluster {}, this node to {}. Either a"
-                                + " seed list is wrong, or one of the two nodes lost its data directory,"
-                                + " could not reach a member and founded an empty cluster. In that case,"
-                                + " restart that node with an empty"
-                                + " directory while the other node is up, and it rejoins the cluster",
+                        "{}: dropping messages from {} at {}: the sender belongs to the cluster {}, but"
+                                + " this node belongs to the cluster {}. Check the seed lists. If they are correct,"
+                                + " one of the two nodes lost its data directory and founded an empty cluster"
+                                + " because it could not reach a member. To make the founder of the empty cluster"
+                                + " rejoin, restart it with an empty directory while the other node is up",
                         context.nodeName(),
                         received.name(bytes),
                         from,
@@ -220,8 +220,9 @@ final class FrameReceiver implements NodeTcp.Listener {
         String name = String.valueOf(link.name);
         Link known = links.named(name); // Null if the duplicated name is the name of this node.
         log.warn(
-                "{}: the process at {} has the name {}, which belongs to the running node at {}. The process gets"
-                        + " replies, but is not treated as that node. Give each node a name of its own",
+                "{}: the process at {} has the name {}, which belongs to the running node at {}. This"
+                        + " node answers the process's requests, but does not treat the process as the running"
+                        + " node. Give each node a name of its own",
                 context.nodeName(),
                 link.peerAddress,
                 name,

@@ -75,7 +75,7 @@ public final class NodeRpc {
     private void call(
             @Nullable Link link, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
         if (payload.size() > channel.config().maxMessageBytes()) {
-            throw new IllegalArgumentException("a call of method " + method + " has " + payload.size()
+            throw new IllegalArgumentException("a request for RPC method " + method + " has " + payload.size()
                     + " bytes; the channel takes at most " + channel.config().maxMessageBytes());
         }
         if (link == null || !link.isOpen()) {

@@ -27,11 +27,13 @@ public final class TransportException extends Exception {
                         ? new TransportException(
                                 "cannot listen on " + config.bindAddress() + ": this machine has no such address. Set"
                                         + " the node's address to one of this machine's interfaces"
-                                        + ", or behind NAT its bindAddress",
+                                        + ". If the node is behind NAT, set bindAddress to a local"
+                                        + " interface instead",
                                 e)
                         : new TransportException(
-                                "cannot listen on " + config.bindAddress() + ": the port is in use, or may not be used."
-                                        + " Stop the process that has it (is a node still running?) or choose another"
+                                "cannot listen on " + config.bindAddress()
+                                        + ": the port is in use, or this process is not allowed to use it. Stop the"
+                                        + " process that uses the port (is a node still running?) or choose another"
                                         + " port",
                                 e);
             }

@@ -54,7 +54,9 @@ final class AclFile {
         }
         User user = Rules.parse(words.get(1), words.subList(2, words.size()));
         if (taken.contains(user.name())) {
-            throw new IllegalArgumentException("the builder defines this user too, with user() or password()");
+            throw new IllegalArgumentException(
+                    "the builder defines this user too, with user() or password(); define the user either in"
+                            + " the ACL file or in the adapter's builder");
         }
         if (users.put(user.name(), user) != null) {
             throw new IllegalArgumentException("an earlier line defines this user too");

@@ -64,8 +64,9 @@ public final class Users {
         if (users.values().stream().noneMatch(User::on)) {
             // Reject a configuration in which no user is enabled, such as an empty ACL file. No client could then
             // authenticate, not even to load a corrected file.
-            throw new IllegalArgumentException(
-                    (file == null ? "" : "aclFile = " + file + ": ") + "no user is on, so no client could connect");
+            throw new IllegalArgumentException((file == null ? "" : "aclFile = " + file + ": ")
+                    + "no user is on (enabled), so no client could connect; add the rule 'on' to at least"
+                    + " one user");
         }
         users.putIfAbsent(DEFAULT, Rules.parse(DEFAULT, "off"));
         Map<String, Account> ended = new HashMap<>(accounts);
@@ -83,8 +84,8 @@ public final class Users {
         ended.values().forEach(Account::revoke);
         Account anonymous = anonymous();
         if (users.size() > 1 && anonymous != null && anonymous.user().unrestricted()) {
-            LOG.warn("The Redis user default may do everything without a password, so the rules of other users"
-                    + " protect nothing. Switch it off, or give it a password.");
+            LOG.warn("The Redis user default may do everything without a password, so any client can avoid the"
+                    + " restrictions of the other users. Disable the user 'default', or give it a password.");
         }
     }
 

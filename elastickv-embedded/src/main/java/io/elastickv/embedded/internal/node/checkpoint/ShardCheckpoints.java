@@ -120,7 +120,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             // replaying the split command in this shard's log. If this shard wrote a checkpoint now, the replay would
             // start after that command.
             throw new IllegalStateException(GroupName.of(group)
-                    + ": cannot write a checkpoint until the shards that were split off are durable: "
+                    + ": cannot write a checkpoint until these shards, which were split off from this"
+                    + " shard, have their own checkpoints: "
                     + machine.unsafeChildren());
         }
         StateCapture held = machine.beginCapture();
@@ -269,7 +270,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         };
         if (!machine.unsafeChildren().isEmpty()) {
             told.failed(new IllegalStateException(
-                    "cannot fetch a snapshot until the shards that were split off are durable: "
+                    "cannot fetch a snapshot until these shards, which were split off from this shard,"
+                            + " have their own checkpoints: "
                             + machine.unsafeChildren()));
             return;
         }

@@ -216,7 +216,7 @@ public final class ReplicaChanges {
                     && orphans.isLasting(shard, node, host.loop().nowNanos())) {
                 LOG.info(
                         "node {}: {}: node {} has a replica that is not a member of the group;"
-                                + " excluding the replica so that its node deletes it",
+                                + " marking the replica as removed, so that its node deletes it",
                         self,
                         GroupName.of(shard),
                         node);

@@ -68,8 +68,9 @@ public final class CheckedText {
                             + "'; use the version of the library that wrote it, or a newer one");
         }
         throw new IllegalStateException("file " + file + ": starts with '"
-                + (first.length() > 40 ? first.substring(0, 40) + "..." : first) + "', expected '" + header
-                + "' and a checksum that matches; it was written by another version of the library, or is damaged: "
+                + (first.length() > 40 ? first.substring(0, 40) + "..." : first) + "', but expected '" + header
+                + "' and a checksum that matches; the file was written by another version of the library,"
+                + " or is damaged: "
                 + remedy);
     }
 

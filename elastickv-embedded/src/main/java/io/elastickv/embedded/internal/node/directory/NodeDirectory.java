@@ -210,8 +210,9 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
             if (Files.exists(directory.resolve(WAL))
                     || Files.exists(directory.resolve(LAYOUT))
                     || Files.exists(directory.resolve(HeldReplicas.FILE))) {
-                throw new IllegalStateException("dataDirectory = " + directory + ": has data but no file '" + IDENTITY
-                        + "'; restore that file, or give the node an empty directory");
+                throw new IllegalStateException(
+                        "dataDirectory = " + directory + ": the directory has data but no file '" + IDENTITY
+                                + "'; restore that file, or give the node an empty directory");
             }
             byte[] random = new byte[16];
             new SecureRandom().nextBytes(random);

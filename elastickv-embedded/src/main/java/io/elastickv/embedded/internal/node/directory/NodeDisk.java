@@ -85,7 +85,8 @@ public record NodeDisk(
             throw new IllegalStateException("address = " + config.network().address()
                     + ": the other members cannot reach this loopback address, and they know this node at "
                     + layout.member(config.name()).orElseThrow().address()
-                    + ". Set this node's address. If all nodes have moved to this machine, set new seeds as well");
+                    + ". Set this node's address to one that the other members can reach. If all nodes have"
+                    + " moved to this machine, set new seeds that list their loopback addresses");
         }
     }
 

@@ -209,8 +209,9 @@ public final class LostMajorities {
             if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
                 throw new UnavailableException("nodes " + unheard
                         + " do not answer, and may hold the data that seems to be lost."
-                        + " Start them, or name them as lost if their data will never come back."
-                        + " Nodes of the first release cannot answer this request, so upgrade them first");
+                        + " Start these nodes. If their data is gone permanently, repeat the request and"
+                        + " name them as lost. A node that runs the first release of Elastickv cannot"
+                        + " answer this request and must be upgraded first");
             }
         }
     }

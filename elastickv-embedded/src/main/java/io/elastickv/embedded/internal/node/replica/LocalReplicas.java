@@ -371,7 +371,8 @@ public final class LocalReplicas {
                     && !running.isYetToStart(shard)
                     && isForgotten(host, shard, committed, entry.getValue())) {
                 LOG.info(
-                        "node {}: removing the replica of {}, which a leader requested but never added to the group",
+                        "node {}: removing the replica of {}, because a leader had the replica created"
+                                + " but never added it to the Raft group",
                         self,
                         GroupName.of(shard));
                 removal.begin(shard);

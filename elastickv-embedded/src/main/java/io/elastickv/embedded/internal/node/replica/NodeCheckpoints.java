@@ -152,17 +152,17 @@ public final class NodeCheckpoints {
         if (!waiting.isEmpty()) {
             LOG.warn(
                     "node {}: the machine restarted before the log was synced, so acknowledged writes may be lost"
-                            + " (Durability.MEMORY). {} {}",
+                            + " (Durability.MEMORY). The Raft groups {} {}",
                     config.name(),
                     waiting,
                     config.storage().acceptMemoryLoss()
-                            ? "can elect no leader although the loss is accepted, because nodes that are down"
-                                    + " may have the missing writes. Start those nodes, or let the cluster"
-                                    + " continue without them"
-                                    + " (ClusterAdmin.goOnWithout)"
-                            : "take part in no election until they have recovered the writes from their leaders. If all"
-                                    + " machines of the cluster lost their memory, there is no such leader: start all"
-                                    + " nodes with acceptMemoryLoss(), once");
+                            ? "can elect no leader, because nodes that are down may have the missing"
+                                    + " writes. Setting acceptMemoryLoss() is not enough in this case. Start those"
+                                    + " nodes, or let the cluster continue without them (ClusterAdmin.goOnWithout)"
+                            : "have replicas on this node that take part in no election until they have"
+                                    + " recovered the writes from their leaders. If all machines of the cluster"
+                                    + " restarted, no leader has the writes. In that case, start all nodes once"
+                                    + " with acceptMemoryLoss()");
         }
     }
 }

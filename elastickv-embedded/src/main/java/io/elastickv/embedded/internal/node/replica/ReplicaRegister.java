@@ -59,8 +59,8 @@ final class ReplicaRegister {
         if (replicas == null) {
             if (known) {
                 throw new IllegalStateException("dataDirectory = " + directory.path() + ": file '" + HeldReplicas.FILE
-                        + "' is missing; restore it, or give the node an empty directory: it then comes back as a new"
-                        + " member");
+                        + "' is missing; restore the file, or give the node an empty directory so that the"
+                        + " node rejoins as a new member");
             }
             replicas = HeldReplicas.initial(layout, self, directory.nodeId());
             directory.saveReplicas(replicas);
@@ -109,7 +109,8 @@ final class ReplicaRegister {
         SplitOrigin origin = origin(shard, null);
         if (origin == null) {
             throw new IllegalStateException("shard " + shard
-                    + ": the data directory has a replica, but the shard is not in the layout and has no split origin");
+                    + ": the data directory has a replica, but the shard is not one of the cluster's"
+                    + " initial shards, and no split that created it is recorded");
         }
         return origin;
     }

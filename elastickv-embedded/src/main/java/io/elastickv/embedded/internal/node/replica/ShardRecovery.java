@@ -216,8 +216,9 @@ public final class ShardRecovery {
         }
         if (log.memoryLost() && acceptMemoryLoss) {
             LOG.warn(
-                    "{}: writes that were lost with the machine's memory are accepted as lost, unless another"
-                            + " replica has them",
+                    "{}: writes that were not synced to disk may be missing after the machine's restart."
+                            + " Because acceptMemoryLoss() is set, these writes are accepted as lost, unless"
+                            + " another replica has them",
                     GroupName.of(group));
         }
         long firstIndex = log.firstIndex();
@@ -334,14 +335,15 @@ public final class ShardRecovery {
                 : configuration.members().isEmpty() ? initial : configuration;
         if (newest.members().equals(List.of(self))) {
             throw new IllegalStateException(
-                    GroupName.of(group) + ": its state cannot be read, and no other replica has it: "
+                    GroupName.of(group) + ": the replica's state cannot be read, and no other replica has it: "
                             + (problems.isEmpty() ? "there is no checkpoint" : String.join("; ", problems))
-                            + ". Its log begins at entry " + log.firstIndex()
-                            + ", and earlier data is only in the checkpoints. Restore the node's directory, or the"
-                            + " files named, from a copy, or import a backup into an empty node");
+                            + ". The log begins at entry " + log.firstIndex()
+                            + ", and earlier data is only in the checkpoints. Restore the unreadable files"
+                            + " or the whole data directory from a copy. If there is no copy, import a"
+                            + " backup into an empty node");
         }
         LOG.warn(
-                "{}: its state cannot be read and is fetched from another replica: {}",
+                "{}: the replica's state cannot be read and is fetched from another replica: {}",
                 GroupName.of(group),
                 problems.isEmpty() ? "there is no checkpoint" : String.join("; ", problems));
     }

@@ -193,7 +193,11 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
                 try {
                     handed.drop();
                 } catch (RuntimeException e) {
-                    LOG.warn("shard {}: closing the storage of the split-off state failed", shard, e);
+                    LOG.warn(
+                            "shard {}: could not close the storage that holds the data that this new shard"
+                                    + " received in a split",
+                            shard,
+                            e);
                 }
             }
         }

@@ -254,7 +254,7 @@ public final class CatalogState {
         delta.entries().forEach(entry -> draft.put(entry.key(), entry.value()));
         if (draft.revision.revision() != delta.to()) {
             throw new IllegalArgumentException("a catalog change to revision " + delta.to()
-                    + " contains the revision record of revision " + draft.revision.revision());
+                    + " is inconsistent: its content sets the revision to " + draft.revision.revision());
         }
         return new CatalogState(draft);
     }

@@ -224,7 +224,8 @@ final class RequestHandler {
         }
         if (catalog.settings().automation() == Automation.OFF) {
             throw new RefusedException(
-                    "automation is OFF, so no replicas would move off the node; set automation to REPAIRS first");
+                    "automation is OFF, so the cluster would not move the replicas off the node that is"
+                            + " to be drained; set automation to REPAIRS first");
         }
         List<String> staying = catalog.nodes().values().stream()
                 .filter(other -> !other.name().equals(node.name()) && other.lifecycle() == Lifecycle.ACTIVE)
@@ -235,7 +236,8 @@ final class RequestHandler {
         if (others < factor) {
             throw new RefusedException("node " + node.name() + " cannot leave: " + others
                     + " nodes would be left, and each shard has " + factor
-                    + " replicas. Add a node, or lower the replication factor first");
+                    + " replicas, which must be on different nodes. Add a node, or lower the replication"
+                    + " factor first");
         }
         List<String> silent =
                 staying.stream().filter(other -> !context.isUp(other)).toList();

@@ -123,8 +123,9 @@ final class StepRunner {
         if (advance.stays()) {
             throw new RefusedException("operation " + id + " cannot be abandoned at its current step ("
                     + operation.at().phase()
-                    + "): either the operation can only go forward, or it is not known yet whether"
-                    + " it can be undone. Wait for it to finish, or try again later");
+                    + "): either the operation can only go forward because its changes cannot be undone, or"
+                    + " it is not known yet whether they can be undone. Wait for the operation to finish,"
+                    + " or try again later");
         }
         take(operation, advance, context, edit, changes);
     }
@@ -153,7 +154,7 @@ final class StepRunner {
             if (advance.stays() && attempt.isFirstStall()) {
                 LOG.warn(
                         "operation {} ({}) is stalled but cannot be aborted at its current step,"
-                                + " so the driver keeps retrying: {}",
+                                + " so the placement driver keeps retrying: {}",
                         operation.id(),
                         operation.operation().description(),
                         why);

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class MemoryTracker {
 
     /**
-     * A merge of two shards moves data in chunks. Every chunk is smaller than the node's heap limit divided by this
-     * number. The heap limit is the heap usage at which the node refuses writes. A chunk that consists of one large
-     * slot is the exception. The merge checks the free memory for such a chunk.
+     * A merge of two shards moves data in chunks. A node refuses writes at a certain heap usage, and the planner
+     * assumes that a chunk is smaller than that usage divided by this number. Only a chunk that consists of one large
+     * slot can be bigger, and the merge itself checks that there is enough free memory for that chunk.
      */
     private static final int CHUNK_DIVISOR = 8;
 

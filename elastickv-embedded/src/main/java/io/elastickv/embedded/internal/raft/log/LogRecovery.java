@@ -294,8 +294,8 @@ final class LogRecovery {
         long dirtyEnd = scanner.findDirtyEnd(at);
         if (dirtyEnd > at) {
             LOG.warn(
-                    "{}: the write at offset {} was torn by a crash ({}); its {} bytes, never"
-                            + " acknowledged, are cut off",
+                    "{}: the write at offset {} was torn by a crash ({}); the write was never"
+                            + " acknowledged, so its {} bytes are cut off",
                     segment.path,
                     at,
                     problem,

@@ -225,7 +225,9 @@ public final class NodeLog implements AutoCloseable {
     private void checkStepped() {
         if (!options.stepping()) {
             throw new IllegalStateException(
-                    "the log cannot be stepped because it was not opened with stepping enabled");
+                    "cannot run the log's reads and writes on the calling thread, because the log has its"
+                            + " own threads; open the log with NodeLogOptions.withStepping() to run it without"
+                            + " threads");
         }
     }
 
