@@ -33,6 +33,9 @@ final class MapRangeQueries {
     private final KeyInterval range;
     private final long nowMillis;
 
+    /** Whether the page has left out a large value. From then on, a value's length is checked before it is copied. */
+    private boolean foundLargeValue;
+
     MapRangeQueries(AppliedState state, KeyInterval range, long readTimeMillis) {
         this.range = range;
         this.state = state;
@@ -79,16 +82,24 @@ final class MapRangeQueries {
 
     /** Returns null if the key has expired or has just been deleted. */
     private RangePage.@Nullable Item item(RangeQuery.MapPage query, int slot, byte[] key) {
-        if (!query.withValues()) {
+        if (!query.withValues() || foundLargeValue) {
             EntryInfo entry = store.describe(slot, key);
-            return entry == null || Timed.isExpired(entry.expiresAtMillis(), nowMillis)
-                    ? null
-                    : new RangePage.Item(key, null);
+            if (entry == null || Timed.isExpired(entry.expiresAtMillis(), nowMillis)) {
+                return null;
+            }
+            if (!query.withValues() || entry.valueLength() > query.maxBytes()) {
+                return new RangePage.Item(key, null);
+            }
         }
         StoredValue value = store.get(slot, key);
-        return value == null || Timed.isExpired(value.expiresAtMillis(), nowMillis)
+        if (value == null) {
+            return null;
+        }
+        boolean isLarge = value.value().length > query.maxBytes();
+        foundLargeValue |= isLarge;
+        return Timed.isExpired(value.expiresAtMillis(), nowMillis)
                 ? null
-                : new RangePage.Item(key, value.value().length > query.maxBytes() ? null : value);
+                : new RangePage.Item(key, isLarge ? null : value);
     }
 
     private void forEachSlot(RangeQuery query, int lastSlot, IntConsumer action) {

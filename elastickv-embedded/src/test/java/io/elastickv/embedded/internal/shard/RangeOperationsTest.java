@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.system.KeyRanges.bounds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.Command;
@@ -24,6 +25,7 @@ import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -173,6 +175,23 @@ final class RangeOperationsTest {
                 false,
                 rest -> shard.query(new RangeQuery.MapPage(0, 16383, bounds(rest), false, 1_000, 4 << 20, false)));
         assertThat(read.equals(all)).isTrue();
+    }
+
+    @Test
+    void aMapPageDoesNotCopyTheLargeValuesThatItLeavesOut() {
+        use(StorageEngine.OFF_HEAP);
+        int valueBytes = 100_000;
+        IntStream.range(0, 100).forEach(i -> shard.put(MAP + i, "x".repeat(valueBytes)));
+        RangeQuery query =
+                new RangeQuery.MapPage(0, 16383, bounds(KeyInterval.withPrefix(b(MAP))), false, 100, 16_384, true);
+        assertThat(keysOf(shard.query(query))).hasSize(100);
+
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        shard.query(query);
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before)
+                .as("allocated bytes, compared with half the size of the values")
+                .isLessThan(50L * valueBytes);
     }
 
     @Test
