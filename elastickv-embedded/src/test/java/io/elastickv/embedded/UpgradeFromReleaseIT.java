@@ -1,10 +1,15 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.KeyRange;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.io.IOException;
@@ -18,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +50,11 @@ final class UpgradeFromReleaseIT {
             ClusterAdmin admin = cluster.client().admin();
             awaitActive(admin, ClusterVersion.SECOND);
             settings.remove("patch");
-            upgradeUnderLoad(cluster);
+            DistributedMap<String, String> orders = cluster.client().map("orders", Codecs.utf8(), Codecs.utf8());
+            List.of("{ann}2", "{bob}1", "{ann}3", "{ann}1")
+                    .forEach(key -> orders.withTimeout(PATIENCE).put(key, "tea"));
+            upgradeUnderLoad(cluster, () -> assertRangesAreRefused(orders.withTimeout(Duration.ofMillis(300))));
+            assertRangesFindTheOldEntries(orders.withTimeout(PATIENCE));
 
             Path versionFile = cluster.directoryOf(0).resolve("version");
             await().atMost(PATIENCE)
@@ -66,8 +76,35 @@ final class UpgradeFromReleaseIT {
         }
     }
 
-    /** The load runs on the client throughout, and on every member except while that member is being replaced. */
-    private static void upgradeUnderLoad(ProcessCluster cluster) throws IOException {
+    private static void assertRangesAreRefused(DistributedMap<String, String> orders) {
+        for (KeyRange<String, String> range :
+                List.of(orders.range(), orders.range().startingWith("{ann}"))) {
+            for (ThrowingCallable call : List.<ThrowingCallable>of(range::first, range::count, range::delete)) {
+                assertThatThrownBy(call)
+                        .isInstanceOf(UnavailableException.class)
+                        .hasMessageContaining("needs all nodes on")
+                        .hasMessageContaining(ClusterVersion.describe(ClusterVersion.THIRD));
+            }
+        }
+    }
+
+    /** Nodes of the release have stored the entries, and the refused deletes must have had no effect. */
+    private static void assertRangesFindTheOldEntries(DistributedMap<String, String> orders) {
+        KeyRange<String, String> ann = orders.range().startingWith("{ann}");
+        assertThat(ann.reversed().list(2)).containsExactly(Map.entry("{ann}3", "tea"), Map.entry("{ann}2", "tea"));
+        assertThat(orders.range().stream().map(Map.Entry::getKey))
+                .containsExactly("{ann}1", "{ann}2", "{ann}3", "{bob}1");
+        assertThat(ann.delete()).isEqualTo(3);
+        assertThat(orders.range().count()).isOne();
+    }
+
+    /**
+     * Replaces the members one at a time. The load runs on the client throughout, and on every member except while that
+     * member is being replaced.
+     *
+     * @param beforeEachRestart runs while at least one member still runs the release
+     */
+    private static void upgradeUnderLoad(ProcessCluster cluster, Runnable beforeEachRestart) throws IOException {
         ClusterAdmin admin = cluster.client().admin();
         long iterations = 0;
         try (SteadyLoad registers = new SteadyLoad(cluster.client());
@@ -82,6 +119,7 @@ final class UpgradeFromReleaseIT {
                     assertThat(status.activeVersion()).isEqualTo(ClusterVersion.SECOND);
                     assertThat(status.nodeVersions()).containsEntry(name, ClusterVersion.SECOND);
                 });
+                beforeEachRestart.run();
                 iterations += stopServices(cluster.member(i));
                 await().atMost(PATIENCE)
                         .until(() -> cluster.client()
