@@ -72,6 +72,18 @@ public interface Codec<T> {
     }
 
     /**
+     * Encodes the beginning of a string or byte key, for {@link KeyRange#startingWith}. The bytes of a key start with
+     * the result if, and only if, the key starts with {@code start}. The default implementation calls {@link #encode}.
+     * A codec that marks the end of a key, for example with a terminator, overrides this method to omit the mark.
+     *
+     * @param start the beginning of a key
+     * @return the common prefix of all keys that begin with {@code start}
+     */
+    default Bytes encodeStart(T start) {
+        return encode(start);
+    }
+
+    /**
      * Returns the name of the decoded type for use in error messages.
      *
      * @return the type name; by default, the class name of this codec

@@ -155,6 +155,11 @@ public final class Codecs {
         }
 
         @Override
+        public Bytes encodeStart(T start) {
+            return addEmptyTag(codec.encodeStart(start));
+        }
+
+        @Override
         public Bytes encodePrefix(Object... components) {
             return addEmptyTag(codec.encodePrefix(components));
         }

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * and {@link #to} and {@link #before} set an upper bound, even if the range is {@linkplain #reversed() reversed}. A
  * bound can only narrow a range. If the lower bound is above the upper bound, the range is empty.
  *
+ * <p>Bounds follow the order of the codec. With a {@linkplain OrderedCodecs#descending descending} codec, larger values
+ * sort first, so {@code before(5L)} selects the keys 6, 7 and so on.
+ *
  * <h2>Consistency</h2>
  *
  * <p>A range from {@link PartitionedMap#partition} or {@link KeyValueStore#partition} lies in one <em>partition</em>,
@@ -105,7 +108,7 @@ public interface KeyRange<K, V> extends Iterable<Map.Entry<K, V>> {
      * Returns the part of this range whose encoded keys start with an encoded prefix. This method is meant for keys
      * that are strings or bytes.
      *
-     * @param prefix the prefix, which is encoded like a key
+     * @param prefix the prefix, which is encoded with {@link Codec#encodeStart}
      * @return the narrowed range
      */
     KeyRange<K, V> startingWith(K prefix);

@@ -114,8 +114,17 @@ abstract class OrderedCodec<T> implements Codec<T> {
 
         @Override
         public Bytes encode(T value) {
+            return escaped(codec.encode(Objects.requireNonNull(value, "value")));
+        }
+
+        @Override
+        public Bytes encodeStart(T start) {
+            return escaped(codec.encodeStart(Objects.requireNonNull(start, "start")));
+        }
+
+        private static Bytes escaped(Bytes bytes) {
             OrderedWriter out = new OrderedWriter();
-            out.writeEscaped(codec.encode(Objects.requireNonNull(value, "value")).array);
+            out.writeEscaped(bytes.array);
             return out.toBytes();
         }
 
@@ -151,9 +160,18 @@ abstract class OrderedCodec<T> implements Codec<T> {
 
         @Override
         public Bytes encodePrefix(Object... components) {
+            return mirrored(codec.encodePrefix(components));
+        }
+
+        @Override
+        public Bytes encodeStart(T start) {
+            return mirrored(codec.encodeStart(start));
+        }
+
+        private static Bytes mirrored(Bytes bytes) {
             OrderedWriter out = new OrderedWriter();
             out.reverse();
-            for (byte b : codec.encodePrefix(components).array) {
+            for (byte b : bytes.array) {
                 out.writeByte(b & 0xff);
             }
             return out.toBytes();
@@ -200,6 +218,11 @@ abstract class OrderedCodec<T> implements Codec<T> {
         @Override
         public Bytes encodePrefix(Object... components) {
             return codec.encodePrefix(components);
+        }
+
+        @Override
+        public Bytes encodeStart(T start) {
+            return codec.encodeStart(toStored.apply(Objects.requireNonNull(start, "start")));
         }
     }
 }

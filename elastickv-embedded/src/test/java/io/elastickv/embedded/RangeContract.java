@@ -173,6 +173,29 @@ abstract class RangeContract {
     }
 
     @Test
+    void aCursorOfAnotherPartitionOfTheSameMapIsRejected() {
+        var codec = OrderedCodecs.partitioned(OrderedCodecs.record(Reading.class));
+        DistributedMap<Reading, String> map = client.map("cursors", codec, Codecs.utf8());
+        fill(map, 0, 6, i -> new Reading(i < 3 ? "a" : "b", i));
+        String cursor = map.range().withComponents("b").page(null, 1).nextCursor();
+
+        assertThat(map.range().withComponents("b").page(cursor, 9).entries()).hasSize(2);
+        assertThatThrownBy(() -> map.range().withComponents("a").page(cursor, 9))
+                .isInstanceOf(InvalidRequestException.class)
+                .hasMessageContaining("The cursor does not belong to this range");
+    }
+
+    @Test
+    void aPrefixSelectsTheLongerKeysOfADescendingCodec() {
+        var descending = OrderedCodecs.descending(OrderedCodecs.string());
+        var map = client.partitionedMap("prefixes", Codecs.utf8(), descending, Codecs.utf8());
+        List.of("", "a", "ab", "ab\0", "abc", "ab}", "ac").forEach(word -> map.put("ann", word, "v"));
+
+        assertThat(keys(map.partition("ann").startingWith("ab"))).containsExactly("ab}", "abc", "ab\0", "ab");
+        assertThat(map.partition("ann").startingWith("").count()).isEqualTo(7);
+    }
+
+    @Test
     void aMapIsScannedInOrderWhileItsShardsSplitAndMerge() {
         DistributedMap<Long, String> map = events(client, "scan");
         fill(map, 0, 6_000, i -> i);

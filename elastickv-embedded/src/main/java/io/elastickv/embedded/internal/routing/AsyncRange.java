@@ -58,10 +58,7 @@ final class AsyncRange<K, V> implements AsyncKeyRange<K, V> {
             if (limit < 1) {
                 throw ApiMapping.invalid("limit = " + limit + ": must be positive");
             }
-            KeyInterval rest = cursor == null
-                    ? range.keys
-                    : range.keys.beyond(
-                            RangeCursor.decode(range.format.prefix(), range.reverse, cursor), range.reverse);
+            KeyInterval rest = cursor == null ? range.keys : range.keysAfter(cursor);
             return nextPage(range.source.open(rest, range.reverse), Math.min(limit, RangeQuery.Page.MAX_ENTRIES));
         });
     }

@@ -62,7 +62,7 @@ final class RangeCursor {
         return (int) crc.getValue();
     }
 
-    private static InvalidRequestException invalid() {
+    static InvalidRequestException invalid() {
         return ApiMapping.invalid("The cursor does not belong to this range. Pass the nextCursor() of a page of the"
                 + " same partition or map in the same direction, or pass null to read the first page.");
     }

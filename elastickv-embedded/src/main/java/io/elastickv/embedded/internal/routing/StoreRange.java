@@ -9,6 +9,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -117,7 +118,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
 
     @Override
     public KeyRange<K, V> startingWith(K prefix) {
-        return withPrefix(format.storeKey(prefix));
+        return withPrefix(format.withPrefix(format.bounds().encodeStart(Objects.requireNonNull(prefix, "prefix"))));
     }
 
     @Override
@@ -178,6 +179,22 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
     @Override
     public Iterator<Map.Entry<K, V>> iterator() {
         return new Entries();
+    }
+
+    /** Returns the keys of this range that follow a cursor. */
+    KeyInterval keysAfter(String cursor) {
+        byte[] key = RangeCursor.decode(format.prefix(), reverse, cursor);
+        // The checksum does not distinguish between the partitions to which the range of one map can be narrowed.
+        if (source instanceof PartitionSource && !keys.isEmpty() && !haveSamePartition(keys.from(), key)) {
+            throw RangeCursor.invalid();
+        }
+        return keys.beyond(key, reverse);
+    }
+
+    /** Returns whether two keys are equal up to the end of the hash tag that the first key must contain. */
+    private static boolean haveSamePartition(byte[] tagged, byte[] other) {
+        int tagEnd = indexOf(tagged, '}', indexOf(tagged, '{', 0)) + 1;
+        return ReservedKeys.startsWith(other, Arrays.copyOf(tagged, tagEnd));
     }
 
     Map.Entry<K, V> decode(Map.Entry<Bytes, VersionedValue> stored) {
