@@ -162,22 +162,41 @@ final class LargeSlotMergeIT {
     @Test
     void anUnfinishedCopyIsDiscardedAfterAMinuteWithoutParts() {
         try (LocalCluster cluster = twoShards().nodes(1).startAndAwaitReady()) {
-            MergeChunk.Entry entry = new MergeChunk.Entry(key(0).toByteArray(), new StoredValue(new byte[1], 1, 0));
-            Command part = new OwnershipCommand.CopyPart(
-                    new CopyId(1, 2, KeySlot.COUNT / 2, SLOT, 1),
-                    0,
-                    false,
-                    List.of(),
-                    List.of(),
-                    new MergeChunk(0, 0, List.of(entry), List.of()));
-            byte[] request = ByteWriter.encode(out -> out.putInt(0).putRaw(CommandCodec.encode(Envelope.of(part))));
             EmbeddedNode node = leader(cluster, 0);
-            node.control().ask(node.name(), RpcMethods.MERGE_TAKE_IN, request, SplitCluster.deadline());
+            sendPart(node, 1, 0);
             Awaitility.await().atMost(PATIENCE).until(() -> replica(node, 0).size() == 1);
             cluster.advanceClocks(Duration.ofMinutes(1));
             Awaitility.await().atMost(PATIENCE).until(() -> replica(node, 0).size() == 0);
             assertThat(replica(node, 0).partialCopy()).isNull();
         }
+    }
+
+    @Test
+    void aSenderCanReplaceItsOwnCopyWithoutWaiting() {
+        try (LocalCluster cluster = twoShards().nodes(1).startAndAwaitReady()) {
+            EmbeddedNode node = leader(cluster, 0);
+            for (int number = 0; number < 20; number++) {
+                sendPart(node, 1, number);
+            }
+            assertThat(replica(node, 0).partialCopy().parts()).isEqualTo(20);
+            // Both attempts belong to the same Raft term, and therefore to the same sender.
+            sendPart(node, 2, 0);
+            assertThat(replica(node, 0).partialCopy().id().attempt()).isEqualTo(2);
+        }
+    }
+
+    /** Sends a part with one entry to shard 0, and waits for the response. */
+    private static void sendPart(EmbeddedNode node, long attempt, int number) {
+        MergeChunk.Entry entry = new MergeChunk.Entry(key(number).toByteArray(), new StoredValue(new byte[1], 1, 0));
+        Command part = new OwnershipCommand.CopyPart(
+                new CopyId(1, 2, KeySlot.COUNT / 2, SLOT, attempt),
+                number,
+                false,
+                List.of(),
+                List.of(),
+                new MergeChunk(0, 0, List.of(entry), List.of()));
+        byte[] request = ByteWriter.encode(out -> out.putInt(0).putRaw(CommandCodec.encode(Envelope.of(part))));
+        node.control().ask(node.name(), RpcMethods.MERGE_TAKE_IN, request, SplitCluster.deadline());
     }
 
     @Test

@@ -113,6 +113,11 @@ final class ChunkSender {
         return term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));
     }
 
+    /** Returns the Raft term from which {@link #nextAttempt} has formed an attempt's number. */
+    static long termOf(long attempt) {
+        return attempt >>> ATTEMPT_BITS;
+    }
+
     private static OwnershipCommand.AbsorbSlots absorbing(OwnershipProtocol.Absorb request, MergeChunk piece) {
         return new OwnershipCommand.AbsorbSlots(
                 request.shard(), request.epoch(), request.first(), request.last(), piece);

@@ -31,7 +31,7 @@ final class MergeTarget {
     /** A copy with fewer parts is cheaper to repeat than to wait for. */
     private static final int PROTECTED_PARTS = 8;
 
-    /** The time after a copy's latest part during which no other attempt may replace that copy. */
+    /** The time after a copy's latest part during which no other sender may replace that copy. */
     private static final long PROTECTED_MILLIS = 5_000;
 
     private static final String PART_ARRIVED = "a part of the merge chunk has arrived";
@@ -108,6 +108,10 @@ final class MergeTarget {
         }
         if (copy.id().equals(id)) {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
+        }
+        if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
+            // The same sender has given up its earlier attempt. The slots may already be stopped, so do not wait.
+            return null;
         }
         // A former leader of the source shard continues its copy. If every new leader replaced that copy, frequent
         // elections would keep a large chunk from ever arriving.
