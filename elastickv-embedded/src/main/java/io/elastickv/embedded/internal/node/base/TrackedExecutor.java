@@ -1,16 +1,24 @@
 package io.elastickv.embedded.internal.node.base;
 
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Delegates tasks to another executor and counts the unfinished ones, so that closing can wait for them. Thread-safe.
  */
 public final class TrackedExecutor implements Executor {
 
+    private static final Logger LOG = LoggerFactory.getLogger(TrackedExecutor.class);
+
     private final Executor target;
 
     // Guarded by this.
+    private final Set<Task> unstarted = new LinkedHashSet<>();
     private int tasks;
     private boolean closed;
 
@@ -25,22 +33,46 @@ public final class TrackedExecutor implements Executor {
      */
     @Override
     public void execute(Runnable task) {
-        begin();
+        Task tracked = new Task(task);
         boolean handedOn = false;
         try {
-            target.execute(() -> {
-                try {
-                    task.run();
-                } finally {
-                    end();
-                }
-            });
+            synchronized (this) {
+                checkOpen();
+                unstarted.add(tracked);
+                tasks++;
+            }
+            target.execute(tracked);
             handedOn = true;
         } finally {
-            if (!handedOn) {
+            if (!handedOn && claim(tracked)) {
                 end();
             }
         }
+    }
+
+    /** Runs its work at most once, although both the target executor and {@link #close} may call it. */
+    private final class Task implements Runnable {
+
+        private final Runnable work;
+
+        Task(Runnable work) {
+            this.work = work;
+        }
+
+        @Override
+        public void run() {
+            if (claim(this)) {
+                try {
+                    work.run();
+                } finally {
+                    end();
+                }
+            }
+        }
+    }
+
+    private synchronized boolean claim(Task task) {
+        return unstarted.remove(task);
     }
 
     /**
@@ -50,10 +82,14 @@ public final class TrackedExecutor implements Executor {
      * @throws RejectedExecutionException if this executor is closed
      */
     public synchronized void begin() {
+        checkOpen();
+        tasks++;
+    }
+
+    private synchronized void checkOpen() {
         if (closed) {
             throw new RejectedExecutionException("the executor is closed");
         }
-        tasks++;
     }
 
     public synchronized void end() {
@@ -62,11 +98,27 @@ public final class TrackedExecutor implements Executor {
     }
 
     /**
-     * Rejects further tasks and waits up to {@code nanos} nanoseconds for the accepted tasks. Returns whether all of
-     * them have finished.
+     * Rejects further tasks, runs the tasks that have not started, and waits up to {@code nanos} nanoseconds for the
+     * other tasks. Returns whether all tasks have finished.
      */
-    public synchronized boolean close(long nanos) {
-        closed = true;
+    public boolean close(long nanos) {
+        List<Task> waiting;
+        synchronized (this) {
+            closed = true;
+            waiting = List.copyOf(unstarted);
+        }
+        // A target executor that has been shut down drops its queue, so waiting for these tasks could be futile.
+        for (Task task : waiting) {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOG.warn("a background task failed while its replica was closing", e);
+            }
+        }
+        return awaitTasks(nanos);
+    }
+
+    private synchronized boolean awaitTasks(long nanos) {
         long deadline = System.nanoTime() + nanos;
         boolean interrupted = false;
         while (tasks > 0) {
