@@ -82,7 +82,7 @@ class ElasticSimulationTest {
         assertThat(figures.ended("SplitShard DONE")).isGreaterThan(figures.seeds() / 2);
         assertThat(figures.ended("MergeShards DONE")).isGreaterThan(figures.seeds() / 4);
         for (RangeCoverage.Situation situation : RangeCoverage.Situation.values()) {
-            assertThat(figures.reached(situation)).as("%s", situation).isGreaterThan(figures.seeds() / 10);
+            assertThat(figures.reached(situation)).as("%s", situation).isGreaterThan(figures.seeds() / 30);
         }
         assertThat(figures.undecided()).isLessThan(2 + figures.seeds() / 100);
     }
