@@ -51,7 +51,7 @@ public final class MemoryGuard {
 
     /**
      * The amount of data that was stored when the process came near its memory limit. Deleting data frees space inside
-     * the process but does not shrink the process. The size of the process therefore cannot show that there is room
+     * the process but may not shrink the process. The size of the process therefore cannot show that there is room
      * again, so the guard compares the currently stored amount with this field instead.
      */
     private long ceilingBytes = Long.MAX_VALUE;
@@ -137,7 +137,7 @@ public final class MemoryGuard {
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
         MemoryRoom room = room(0);
-        // A process that has reached its limit does not shrink, but it reuses the space of deleted entries.
+        // A process that has reached its limit may not shrink, but it reuses the space of deleted entries.
         long inProcess =
                 ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
         return Math.min(inProcess, room.heap().freeBytes());
@@ -160,7 +160,7 @@ public final class MemoryGuard {
     /**
      * Returns how much more data the node can take. {@code historyBytes} is the size of the past changes that are kept
      * for watchers and can be dropped. With heap storage, these bytes count as free. With off-heap storage they count
-     * as used, because dropping them does not shrink the process.
+     * as used, because dropping them may not shrink the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
