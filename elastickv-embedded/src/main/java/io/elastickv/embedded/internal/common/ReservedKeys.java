@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.common;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
@@ -63,6 +64,19 @@ public final class ReservedKeys {
     /** Returns the common prefix of all map keys and the common prefix of all system keys. */
     public static List<byte[]> prefixes() {
         return List.of(MAP.clone(), SYSTEM.clone());
+    }
+
+    /** Returns whether a prefix contains a complete hash tag, so that all keys with the prefix are in one slot. */
+    public static boolean hasHashTag(byte[] prefix) {
+        return hashTagEnd(prefix) > 0;
+    }
+
+    /** Returns the length of a key up to and including the brace that closes its hash tag, or 0 if it has no tag. */
+    public static int hashTagEnd(byte[] key) {
+        String text = new String(key, ISO_8859_1);
+        int open = text.indexOf('{');
+        int close = open < 0 ? -1 : text.indexOf('}', open);
+        return close > open + 1 ? close + 1 : 0;
     }
 
     public static boolean isOfMap(byte[] key) {

@@ -54,7 +54,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
     /** Implements {@link io.elastickv.api.KeyValueStore#partition}. */
     static KeyRange<Bytes, VersionedValue> partition(Store store, Bytes prefix) {
         byte[] bytes = ApiMapping.checkKey(Objects.requireNonNull(prefix, "prefix"));
-        if (!hasHashTag(bytes)) {
+        if (!ReservedKeys.hasHashTag(bytes)) {
             throw ApiMapping.invalid("The prefix has no complete hash tag, so its keys are spread over all slots."
                     + " Use a prefix such as \"orders:{ann}:\", whose first pair of braces is not empty.");
         }
@@ -67,21 +67,6 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
                 new PartitionSource(KeySlot.of(bytes)),
                 new RangeFormat<>(
                         bytes, Codecs.of("Bytes", bound -> withoutPrefix(bound, bytes), rest -> rest), Map::entry));
-    }
-
-    /** Follows the rule of {@link KeySlot}: only the first opening brace can start a hash tag. */
-    private static boolean hasHashTag(byte[] prefix) {
-        int open = indexOf(prefix, '{', 0);
-        return open >= 0 && indexOf(prefix, '}', open) > open + 1;
-    }
-
-    private static int indexOf(byte[] bytes, char wanted, int from) {
-        for (int i = from; i < bytes.length; i++) {
-            if (bytes[i] == wanted) {
-                return i;
-            }
-        }
-        return -1;
     }
 
     private static Bytes withoutPrefix(Bytes bound, byte[] prefix) {
@@ -128,7 +113,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
 
     /** A prefix with a complete hash tag confines the range to one slot. */
     private KeyRange<K, V> withPrefix(byte[] prefix) {
-        RangeSource narrowed = hasHashTag(prefix) ? new PartitionSource(KeySlot.of(prefix)) : source;
+        RangeSource narrowed = ReservedKeys.hasHashTag(prefix) ? new PartitionSource(KeySlot.of(prefix)) : source;
         return new StoreRange<>(store, narrowed, format, keys.intersect(KeyInterval.withPrefix(prefix)), reverse);
     }
 
@@ -193,7 +178,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
 
     /** Returns whether two keys are equal up to the end of the hash tag that the first key must contain. */
     private static boolean haveSamePartition(byte[] tagged, byte[] other) {
-        int tagEnd = indexOf(tagged, '}', indexOf(tagged, '{', 0)) + 1;
+        int tagEnd = ReservedKeys.hashTagEnd(tagged);
         return ReservedKeys.startsWith(other, Arrays.copyOf(tagged, tagEnd));
     }
 

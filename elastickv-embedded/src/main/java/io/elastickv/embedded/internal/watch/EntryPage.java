@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.routing.ApiMapping;
 import io.elastickv.embedded.internal.routing.Store;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,13 +136,9 @@ public record EntryPage(
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
         int slot = KeySlot.of(prefix);
         return ofMap(
-                prefix, detail, hasHashTag(prefix) ? new SlotRange(slot, slot) : new SlotRange(0, KeySlot.COUNT - 1));
-    }
-
-    private static boolean hasHashTag(byte[] prefix) {
-        String text = new String(prefix, StandardCharsets.ISO_8859_1);
-        int open = text.indexOf('{');
-        return open >= 0 && text.indexOf('}', open) > open + 1;
+                prefix,
+                detail,
+                ReservedKeys.hasHashTag(prefix) ? new SlotRange(slot, slot) : new SlotRange(0, KeySlot.COUNT - 1));
     }
 
     /** Returns a reader for the first page of those entries of a map that are in the given slots. */

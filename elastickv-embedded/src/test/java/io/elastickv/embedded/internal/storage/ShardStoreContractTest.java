@@ -8,8 +8,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.storage.StoreModel.Entry;
-import io.elastickv.embedded.internal.storage.StoreModel.Key;
+import io.elastickv.embedded.internal.storage.StoreModel.Contents;
+import io.elastickv.embedded.internal.storage.StoreModel.SlotKey;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
@@ -53,8 +53,8 @@ class ShardStoreContractTest {
     private record Reading(
             StoreCapture capture,
             Deque<CheckpointSource.Part> parts,
-            Map<Key, Entry> expected,
-            Map<Key, Entry> actual) {}
+            Map<SlotKey, Contents> expected,
+            Map<SlotKey, Contents> actual) {}
 
     private final List<StoreModel> shards = new ArrayList<>();
     private final List<Reading> readings = new ArrayList<>();
@@ -125,8 +125,8 @@ class ShardStoreContractTest {
         int slot = slotOf(tag);
         shard.store.beginWrite(slot);
         for (int count = random.nextInt(20) == 0 ? 200 : 3; count > 0; count--) {
-            Key key = randomKey(tag);
-            Entry old = shard.entries.get(key);
+            SlotKey key = randomKey(tag);
+            Contents old = shard.entries.get(key);
             long expiry = random.nextInt(4) == 0 ? index + random.nextInt(500) : 0;
             int choice = random.nextInt(10);
             if (choice < 7) {
@@ -139,16 +139,17 @@ class ShardStoreContractTest {
                 shard.entries.remove(key);
             } else {
                 shard.store.setExpiry(slot, key.bytes(), expiry);
-                shard.entries.computeIfPresent(key, (same, e) -> new Entry(e.length(), e.hash(), e.version(), expiry));
+                shard.entries.computeIfPresent(
+                        key, (same, e) -> new Contents(e.length(), e.hash(), e.version(), expiry));
             }
             shard.checkKey(key);
         }
         shard.store.endWrite(slot);
     }
 
-    private static void put(StoreModel shard, Key key, StoredValue value) {
+    private static void put(StoreModel shard, SlotKey key, StoredValue value) {
         shard.store.put(key.slot(), key.bytes(), value.value(), value.version(), value.expiresAtMillis());
-        shard.entries.put(key, Entry.of(value));
+        shard.entries.put(key, Contents.of(value));
     }
 
     private static void removeRange(StoreModel shard, int slot, KeyInterval interval) {
@@ -179,7 +180,7 @@ class ShardStoreContractTest {
         StoreModel right = shards.remove(shards.indexOf(left) + 1);
         left.store = left.store.widen(right.last);
         left.last = right.last;
-        for (Key key : right.entries.keySet()) {
+        for (SlotKey key : right.entries.keySet()) {
             left.store.beginWrite(key.slot());
             put(left, key, right.store.get(key.slot(), key.bytes()));
             left.store.endWrite(key.slot());
@@ -212,8 +213,8 @@ class ShardStoreContractTest {
         boolean more = part.stepEntries((key, keyAt, keyLength, value, valueAt, valueLength, version, expiry) -> {
             StoredValue stored =
                     new StoredValue(Arrays.copyOfRange(value, valueAt, valueAt + valueLength), version, expiry);
-            Key copied = Key.of(Arrays.copyOfRange(key, keyAt, keyAt + keyLength));
-            assertThat(reading.actual().put(copied, Entry.of(stored))).isNull();
+            SlotKey copied = SlotKey.of(Arrays.copyOfRange(key, keyAt, keyAt + keyLength));
+            assertThat(reading.actual().put(copied, Contents.of(stored))).isNull();
         });
         if (!more) {
             reading.parts().remove();
@@ -253,13 +254,13 @@ class ShardStoreContractTest {
         }
     }
 
-    private Key randomKey(String tag) {
+    private SlotKey randomKey(String tag) {
         String name = Integer.toString(random.nextInt(1_000), 7);
         if (random.nextInt(20) == 0) {
             byte kind = random.nextBoolean() ? ReservedKeys.QUEUE : ReservedKeys.CHANGE;
-            return Key.of(ReservedKeys.system(kind, slotOf(tag), bytes(name)));
+            return SlotKey.of(ReservedKeys.system(kind, slotOf(tag), bytes(name)));
         }
-        return Key.of(bytes(PREFIXES.get(random.nextInt(PREFIXES.size())) + tag + name));
+        return SlotKey.of(bytes(PREFIXES.get(random.nextInt(PREFIXES.size())) + tag + name));
     }
 
     private KeyInterval randomInterval(String tag) {

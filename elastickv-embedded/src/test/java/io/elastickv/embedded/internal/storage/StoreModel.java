@@ -23,10 +23,10 @@ import java.util.stream.Stream;
 final class StoreModel {
 
     /** A key with its slot. The text has one character for each byte, so it sorts like the bytes. */
-    record Key(int slot, String text) implements Comparable<Key> {
+    record SlotKey(int slot, String text) implements Comparable<SlotKey> {
 
-        static Key of(byte[] bytes) {
-            return new Key(KeySlot.of(bytes), new String(bytes, ISO_8859_1));
+        static SlotKey of(byte[] bytes) {
+            return new SlotKey(KeySlot.of(bytes), new String(bytes, ISO_8859_1));
         }
 
         byte[] bytes() {
@@ -34,18 +34,18 @@ final class StoreModel {
         }
 
         @Override
-        public int compareTo(Key other) {
+        public int compareTo(SlotKey other) {
             return slot != other.slot ? Integer.compare(slot, other.slot) : text.compareTo(other.text);
         }
     }
 
     /** An entry in a form that can be compared with {@code equals}. */
-    record Entry(int length, int hash, long version, long expiresAtMillis) {
+    record Contents(int length, int hash, long version, long expiresAtMillis) {
 
-        static Entry of(StoredValue value) {
+        static Contents of(StoredValue value) {
             return value == null
                     ? null
-                    : new Entry(
+                    : new Contents(
                             value.value().length,
                             Arrays.hashCode(value.value()),
                             value.version(),
@@ -53,7 +53,7 @@ final class StoreModel {
         }
     }
 
-    final NavigableMap<Key, Entry> entries = new TreeMap<>();
+    final NavigableMap<SlotKey, Contents> entries = new TreeMap<>();
     ShardStore store;
     int first;
     int last;
@@ -64,23 +64,23 @@ final class StoreModel {
         this.last = last;
     }
 
-    NavigableMap<Key, Entry> slots(int from, int to) {
-        return entries.subMap(new Key(from, ""), true, new Key(to + 1, ""), false);
+    NavigableMap<SlotKey, Contents> slots(int from, int to) {
+        return entries.subMap(new SlotKey(from, ""), true, new SlotKey(to + 1, ""), false);
     }
 
-    List<Key> keys(int slot, KeyInterval interval) {
+    List<SlotKey> keys(int slot, KeyInterval interval) {
         return slots(slot, slot).keySet().stream()
                 .filter(key -> interval.contains(key.bytes()))
                 .toList();
     }
 
-    private boolean isExpired(Key key, long nowMillis) {
+    private boolean isExpired(SlotKey key, long nowMillis) {
         return Timed.isExpired(entries.get(key).expiresAtMillis(), nowMillis);
     }
 
-    void checkKey(Key key) {
-        Entry expected = entries.get(key);
-        assertThat(Entry.of(store.get(key.slot(), key.bytes()))).isEqualTo(expected);
+    void checkKey(SlotKey key) {
+        Contents expected = entries.get(key);
+        assertThat(Contents.of(store.get(key.slot(), key.bytes()))).isEqualTo(expected);
         assertThat(store.describe(key.slot(), key.bytes()))
                 .isEqualTo(
                         expected == null
@@ -89,7 +89,7 @@ final class StoreModel {
     }
 
     void checkRange(int slot, KeyInterval interval, boolean reverse, int limit) {
-        List<Key> all = new ArrayList<>(keys(slot, interval));
+        List<SlotKey> all = new ArrayList<>(keys(slot, interval));
         if (reverse) {
             Collections.reverse(all);
         }
@@ -107,13 +107,13 @@ final class StoreModel {
 
     void checkCounters(int from, int to, byte[] mapPrefix) {
         long now = store.logTimeMillis();
-        List<Key> keys = List.copyOf(slots(from, to).keySet());
+        List<SlotKey> keys = List.copyOf(slots(from, to).keySet());
         assertThat(store.size()).isEqualTo(entries.size());
         assertThat(store.countKeys(from, to))
                 .isEqualTo(keys.stream()
                         .filter(key -> !ReservedKeys.isSystem(key.bytes()))
                         .count());
-        List<Key> ofMap = keys.stream()
+        List<SlotKey> ofMap = keys.stream()
                 .filter(key -> ReservedKeys.startsWith(key.bytes(), mapPrefix))
                 .toList();
         assertThat(store.countMap(mapPrefix, from, to, now))
@@ -123,13 +123,14 @@ final class StoreModel {
         for (int slot = store.nextSlot(from, mapPrefix); slot <= to; slot = store.nextSlot(slot + 1, mapPrefix)) {
             visited.add(slot);
         }
-        assertThat(visited).isEqualTo(ofMap.stream().map(Key::slot).distinct().toList());
+        assertThat(visited)
+                .isEqualTo(ofMap.stream().map(SlotKey::slot).distinct().toList());
     }
 
     void checkScan(int limit) {
         long now = store.logTimeMillis();
         long end = ScanPosition.order(last + 1, 0);
-        List<Key> scanned = new ArrayList<>();
+        List<SlotKey> scanned = new ArrayList<>();
         for (long position = ScanPosition.order(first, 0); position < end; ) {
             ScanResult page = store.scan(position, end, limit);
             assertThat(page.keys()).hasSizeLessThanOrEqualTo(limit + 1);
@@ -155,14 +156,14 @@ final class StoreModel {
     /** Must be called when no background work is left. */
     void checkBytes() {
         long expected = 0;
-        for (Map.Entry<Key, Entry> entry : entries.entrySet()) {
+        for (Map.Entry<SlotKey, Contents> entry : entries.entrySet()) {
             expected += entry.getKey().text().length() + entry.getValue().length();
         }
         assertThat(Stream.of(store.dataBytes(), store.dataBytes(first, first) + store.dataBytes(first + 1, last)))
                 .containsOnly(expected);
     }
 
-    private static List<Key> keysOf(List<byte[]> keys) {
-        return keys.stream().map(Key::of).toList();
+    private static List<SlotKey> keysOf(List<byte[]> keys) {
+        return keys.stream().map(SlotKey::of).toList();
     }
 }
