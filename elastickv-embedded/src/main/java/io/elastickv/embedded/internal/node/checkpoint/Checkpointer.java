@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -355,12 +356,14 @@ public final class Checkpointer {
             now.notBeforeNanos = nanos.getAsLong() + delayNanos;
         }
         if (cause != null && !closed && !group.status().failed() && groups.get().contains(group)) {
+            // The message of an abandoned checkpoint says everything, so a stack trace would only be noise.
+            boolean abandoned = cause.getCause() instanceof CaptureFailedException;
             LOG.warn(
                     "{}: writing a checkpoint failed and is retried in {} s; the log grows until then: {}",
                     GroupName.of(group.groupId()),
                     delayNanos / 1_000_000_000L,
                     cause.getMessage() == null ? cause.toString() : cause.getMessage(),
-                    failures == 1 ? cause : null);
+                    failures == 1 && !abandoned ? cause : null);
         }
     }
 }

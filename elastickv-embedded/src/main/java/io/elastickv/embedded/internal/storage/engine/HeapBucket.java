@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.command.StoredValue;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -17,15 +18,45 @@ final class HeapBucket implements Bucket {
     /** A table is shrunk if it once held this many times its current number of entries. */
     private static final int SHRINK_FACTOR = 8;
 
+    /**
+     * A key of the hash map. {@link Arrays#hashCode} would give many consecutive binary numbers the same hash code, so
+     * this class uses a larger multiplier. Keys are comparable so that deliberate collisions cost only a tree search.
+     */
+    private record HashedKey(byte[] bytes, int hash) implements Comparable<HashedKey> {
+
+        static HashedKey of(byte[] bytes) {
+            int hash = 1;
+            for (byte next : bytes) {
+                hash = hash * 0x01000193 + next;
+            }
+            return new HashedKey(bytes, hash);
+        }
+
+        @Override
+        public int compareTo(HashedKey other) {
+            return Arrays.compare(bytes, other.bytes);
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof HashedKey that && Arrays.equals(bytes, that.bytes);
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+    }
+
     private final StoredBytes.Account account = StoredBytes.HEAP.open();
 
     // Writers synchronize on this bucket. Readers do not lock.
-    private volatile Map<ByteKey, StoredValue> entries = new ConcurrentHashMap<>();
+    private volatile Map<HashedKey, StoredValue> entries = new ConcurrentHashMap<>();
     private int peakEntries;
 
     @Override
     public @Nullable StoredValue get(byte[] key) {
-        return entries.get(new ByteKey(key));
+        return entries.get(HashedKey.of(key));
     }
 
     @Override
@@ -35,7 +66,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public synchronized @Nullable EntryInfo put(byte[] key, byte[] value, long version, long expiresAtMillis) {
-        StoredValue old = entries.put(new ByteKey(key), new StoredValue(value, version, expiresAtMillis));
+        StoredValue old = entries.put(HashedKey.of(key), new StoredValue(value, version, expiresAtMillis));
         if (old == null) {
             account.add(bytesOf(key, value));
             peakEntries = Math.max(peakEntries, entries.size());
@@ -53,7 +84,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public synchronized @Nullable EntryInfo remove(byte[] key) {
-        StoredValue old = entries.remove(new ByteKey(key));
+        StoredValue old = entries.remove(HashedKey.of(key));
         if (old != null) {
             account.add(-bytesOf(key, old.value()));
         }
