@@ -37,8 +37,10 @@ final class StorageRun {
     private static final int WARM_UP_ENTRIES = 100_000;
     private static final int MAX_EXPIRING_KEYS = 10_000;
 
-    /** An operation on all entries is repeated only until its rounds have covered this many entries. */
-    private static final int ENOUGH_ENTRIES = 1_500_000;
+    /**
+     * The rows that process the whole store take long, so they get fewer rounds. The number is the same for all sizes.
+     */
+    private static final int MAX_BULK_ROUNDS = 3;
 
     /** One round of a row. */
     private interface Round {
@@ -129,7 +131,7 @@ final class StorageRun {
     }
 
     private void measureFiles(SingleNode node, Path backup) throws IOException, InterruptedException {
-        int bulkRounds = Math.min(rounds, Math.max(1, ENOUGH_ENTRIES / entries));
+        int bulkRounds = Math.min(rounds, MAX_BULK_ROUNDS);
         if (wants(StorageRow.CHECKPOINT, StorageRow.CHECKPOINT_SIZE, StorageRow.DISK, StorageRow.RESTART)) {
             // A shard keeps two checkpoints, and drops its log only when it has both.
             for (int round = 0; round < Math.max(2, bulkRounds); round++) {
