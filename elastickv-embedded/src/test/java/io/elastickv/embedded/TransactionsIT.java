@@ -16,12 +16,13 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.routing.SlotBatch;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -198,8 +199,8 @@ final class TransactionsIT extends ServicesFixture {
         assertThat(client.store().get(b("finished"))).isPresent();
         await().atMost(PATIENCE)
                 .until(() ->
-                        ((CommandResult.Decided) send(new TransactionCommand.Resolve(undecided, false))).aborted());
-        assertThat(commit(undecided, "undone")).isInstanceOf(CommandResult.Decided.class);
+                        ((TransactionResult.Decided) send(new TransactionCommand.Resolve(undecided, false))).aborted());
+        assertThat(commit(undecided, "undone")).isInstanceOf(TransactionResult.Decided.class);
         assertThat(client.store().get(b("undone"))).isEmpty();
 
         try (ElastickvNode restored = Elastickv.builder()

@@ -274,7 +274,7 @@ public sealed interface Command extends Encodable {
 
     /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
-            permits TransactionCommand, LeaseCommand, WatchCommand, RestoreMarker, LimitHistory, RangeCommand {
+            permits TransactionCommand, CoordinationCommand, HistoryCommand, RestoreMarker, RangeCommand {
         int slot();
     }
 
@@ -496,16 +496,11 @@ public sealed interface Command extends Encodable {
             case 21 -> OwnershipCommand.AbsorbPart.read(in);
             case 24 -> IncrementOrCreate.read(in);
             case 32 -> new ClearAround(Fields.slot(in));
-            case 40 -> TransactionCommand.Prepare.read(in);
-            case 41 -> TransactionCommand.Commit.read(in);
-            case 42 -> new TransactionCommand.Resolve(TransactionId.read(in), in.getBoolean());
-            case 43 -> new TransactionCommand.Finish(TransactionId.read(in), Fields.slot(in), in.getBoolean());
-            case 44 -> new TransactionCommand.Forget(TransactionId.read(in));
-            case 45 -> LeaseCommand.read(in);
-            case 46 -> new WatchCommand(Fields.slot(in), KeySelector.read(in));
+            case 40, 41, 42, 43, 44, 54, 55, 56, 57, 58, 59 -> TransactionCommand.read(type, in);
+            case 45, 64, 65, 66, 67, 68, 69, 70, 71 -> CoordinationCommand.read(type, in);
+            case 46, 49, 80, 81, 82 -> HistoryCommand.read(type, in);
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
-            case 49 -> LimitHistory.read(in);
             case 50 -> RangeCommand.Delete.read(in);
             case 51 -> RangeCommand.Reserve.read(in);
             case 52 -> OwnershipCommand.CopyPart.read(in);

@@ -273,41 +273,6 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The result of looking up whether a transaction has committed or aborted. Both flags are false if the transaction
-     * is undecided. {@code millis} is the time of the lookup. It comes from the timestamps in the Raft log of the shard
-     * that stores the transaction's outcome.
-     */
-    record Decided(boolean committed, boolean aborted, long millis) implements CommandResult {
-
-        @Override
-        public int type() {
-            return 41;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            out.putBoolean(committed).putBoolean(aborted).putVarint(millis);
-        }
-    }
-
-    /**
-     * The result of a request for a lock or semaphore: the fencing token if the request is granted, or else a status
-     * code such as {@link Ticket#WAITING}.
-     */
-    record Leased(long token) implements CommandResult {
-
-        @Override
-        public int type() {
-            return 42;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            out.putZigzag(token);
-        }
-    }
-
-    /**
      * The command took effect for a range of slots. The range starts at the slot given in the command and ends at
      * {@code lastSlot}.
      */
@@ -344,10 +309,13 @@ public sealed interface CommandResult extends Encodable {
             case 16 -> new TooLarge(in.getVarint());
             case 32 -> new Cleared(Fields.slot(in), Fields.slot(in));
             case 40 -> new Blocked(Blocker.read(in));
-            case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
-            case 42 -> new Leased(in.getZigzag());
+            case 41, 48, 49, 50, 51 -> TransactionResult.read(type, in);
+            case 42, 56, 57, 58, 59 -> CoordinationResult.read(type, in);
             case 43 -> new Covered(Fields.slot(in));
             default -> throw new MalformedMessageException("unknown result type " + type);
         };
     }
+
+    /** The results that are declared together with the commands of a service. */
+    sealed interface OfService extends CommandResult permits TransactionResult, CoordinationResult {}
 }

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
-/** Changes the queue of a lock or semaphore (ADR 0032). The result is {@link CommandResult.Leased}. */
-public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements Command.OnSlot {
+/** Changes the queue of a lock or semaphore (ADR 0032). The result is {@link CoordinationResult.Leased}. */
+public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements CoordinationCommand {
     public static final int MAX_NAME_BYTES = 1024;
 
     private static final List<Action> ACTIONS = List.of(Action.TRY, Action.QUEUE, Action.RENEW, Action.RELEASE);

@@ -21,7 +21,7 @@ import java.util.List;
  *     shard does not keep this age as a limit
  */
 public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
-        implements Command.OnSlot {
+        implements HistoryCommand {
 
     /**
      * The value of {@code maxBytes} with which a node sets no limit of its own, because it has enough memory for the

@@ -1,12 +1,10 @@
 package io.elastickv.embedded.internal.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The result of a {@link SlotQuery}. */
 public sealed interface SlotAnswer extends QueryResult.OnSlot {
@@ -82,54 +80,15 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         }
     }
 
-    /** The state of some keys as of one version of their slot. */
-    record Observed(long version, List<Seen> keys) implements SlotAnswer {
-        /** The state of a key. The key has not been written or deleted after the version {@code unchangedSince}. */
-        public record Seen(@Nullable StoredValue value, long unchangedSince) implements Writable {
+    /** The results for transactions and locks, which are declared in their own files. */
+    sealed interface OfService extends SlotAnswer permits TransactionAnswer, CoordinationAnswer {}
 
-            @Override
-            public void writeTo(ByteWriter out) {
-                StoredValue.writeNullable(value, out);
-                out.putVarint(unchangedSince);
-            }
-
-            public static Seen read(ByteReader in) {
-                return new Seen(StoredValue.readNullable(in), in.getVarint());
-            }
-        }
-
-        @Override
-        public int type() {
-            return 14;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            out.putVarint(version).putVarint(keys.size()).putEach(keys, out::put);
-        }
-
-        static Observed read(ByteReader in) {
-            return new Observed(in.getVarint(), in.getList(in.getCount(2), () -> Seen.read(in)));
-        }
-    }
-
-    /**
-     * The state of a request for a lock or semaphore.
-     *
-     * @param token the fencing token, or a status code such as {@link Ticket#WAITING}
-     * @param stale whether the lock lease of any request in the queue has expired. A query cannot remove the expired
-     *     request, so a command is needed for that.
-     */
-    record Turn(long token, boolean stale, String owner) implements SlotAnswer {
-
-        @Override
-        public int type() {
-            return 15;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            out.putZigzag(token).putBoolean(stale).putBytes(owner.getBytes(UTF_8));
-        }
+    /** Reads the fields of the query result with the given type code. */
+    static SlotAnswer read(int type, ByteReader in) {
+        return switch (type) {
+            case 12 -> Entries.read(in);
+            case 13 -> Changes.read(in);
+            default -> throw new MalformedMessageException("unknown query result type " + type);
+        };
     }
 }

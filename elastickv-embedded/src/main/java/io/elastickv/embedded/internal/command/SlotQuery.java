@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.command;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 
 /** The queries of maps, watches, locks and transactions. */
@@ -74,40 +75,15 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
     }
 
-    /**
-     * Reads keys of one slot for a transaction. The result is {@link SlotAnswer.Observed}. If {@code yields} is true
-     * and a writer is already waiting for one of the keys, the result is {@link QueryResult.Blocked} instead, so that
-     * the writer goes first.
-     */
-    record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements SlotQuery {
+    /** The queries of transactions and locks, which are declared in their own files. */
+    sealed interface OfService extends SlotQuery permits TransactionQuery, CoordinationQuery {}
 
-        @Override
-        public int type() {
-            return 12;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            Fields.putKeys(out.putVarint(slot), keys);
-            out.putBoolean(withValues).putBoolean(yields);
-        }
-    }
-
-    /**
-     * Reads the state of a request for a lock or semaphore, and waits briefly for the request to be granted.
-     * {@code ticket} is the request's ID, or 0 to read the state of the first request that holds the lock or semaphore.
-     * The result is {@link SlotAnswer.Turn}.
-     */
-    record Turn(int slot, byte[] name, long ticket) implements SlotQuery {
-
-        @Override
-        public int type() {
-            return 13;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            out.putVarint(slot).putBytes(name).putLong(ticket);
-        }
+    /** Reads the fields of the query with the given type code. */
+    static SlotQuery read(int type, ByteReader in) {
+        return switch (type) {
+            case 10 -> Entries.read(in);
+            case 11 -> Changes.read(in);
+            default -> throw new MalformedMessageException("unknown query type " + type);
+        };
     }
 }

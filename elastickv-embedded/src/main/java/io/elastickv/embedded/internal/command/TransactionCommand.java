@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.command;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import java.util.List;
 
 /** The steps of a two-phase commit (ADR 0031). */
@@ -34,7 +35,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Commits a transaction in its primary slot, which is the slot that records whether the transaction has committed
      * or aborted. Runs {@code batch}, which is that slot's part of the transaction, and records the commit if the batch
      * is applied. Returns the batch's result. However, if the transaction has already been aborted or has passed its
-     * deadline, returns {@link CommandResult.Decided} instead.
+     * deadline, returns {@link TransactionResult.Decided} instead.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {
@@ -64,7 +65,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
 
     /**
      * Looks up the decision on a transaction. If {@code abort} is true, an undecided transaction is aborted. The result
-     * is {@link CommandResult.Decided}.
+     * is {@link TransactionResult.Decided}.
      */
     record Resolve(TransactionId id, boolean abort) implements TransactionCommand {
         @Override
@@ -119,5 +120,17 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         public void writeBody(ByteWriter out) {
             out.put(id);
         }
+    }
+
+    /** Reads the fields of the command with the given type code. */
+    static TransactionCommand read(int type, ByteReader in) {
+        return switch (type) {
+            case 40 -> Prepare.read(in);
+            case 41 -> Commit.read(in);
+            case 42 -> new Resolve(TransactionId.read(in), in.getBoolean());
+            case 43 -> new Finish(TransactionId.read(in), Fields.slot(in), in.getBoolean());
+            case 44 -> new Forget(TransactionId.read(in));
+            default -> throw new MalformedMessageException("unknown command type " + type);
+        };
     }
 }

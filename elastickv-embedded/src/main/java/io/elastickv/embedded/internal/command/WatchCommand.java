@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  * Creates or renews a watch registration, which makes the shard that owns the slot retain the changes of the selected
  * keys (ADR 0030). The result is {@link CommandResult.Done}.
  */
-public record WatchCommand(int slot, KeySelector keys) implements Command.OnSlot {
+public record WatchCommand(int slot, KeySelector keys) implements HistoryCommand {
 
     @Override
     public int type() {

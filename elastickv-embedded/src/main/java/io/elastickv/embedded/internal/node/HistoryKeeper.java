@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.LimitHistory;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -11,9 +12,8 @@ import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.routing.Store;
-import io.elastickv.embedded.internal.system.Feeds;
-import io.elastickv.embedded.internal.system.HistoryLimits;
+import io.elastickv.embedded.internal.servicestate.Feeds;
+import io.elastickv.embedded.internal.servicestate.HistoryLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

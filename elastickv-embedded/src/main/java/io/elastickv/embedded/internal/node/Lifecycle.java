@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.routing.Timeouts;
+import io.elastickv.embedded.internal.client.Timeouts;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

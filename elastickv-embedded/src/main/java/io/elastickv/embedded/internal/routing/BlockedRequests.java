@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.command.TransactionResult;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ final class BlockedRequests<R> implements Completion<R> {
             sendLater(blocker);
         } else {
             write(new TransactionCommand.Resolve(blocker.transaction(), blocker.overdue()), blocker, answer -> {
-                if (answer instanceof CommandResult.Decided decided && (decided.committed() || decided.aborted())) {
+                if (answer instanceof TransactionResult.Decided decided && (decided.committed() || decided.aborted())) {
                     write(
                             new TransactionCommand.Finish(blocker.transaction(), blocker.slot(), decided.committed()),
                             blocker,
@@ -84,9 +85,9 @@ final class BlockedRequests<R> implements Completion<R> {
     }
 
     private void sendLater(Blocker blocker) {
-        long pauseNanos = Delays.backoffNanos(attempts);
-        if (deadlineNanos - System.nanoTime() > pauseNanos) {
-            router.delays().after(pauseNanos, this::send);
+        long pauseNanos = router.scheduler().backoffNanos(attempts);
+        if (deadlineNanos - router.scheduler().nanoTime() > pauseNanos) {
+            router.scheduler().after(pauseNanos, this::send);
         } else {
             failure(new UnavailableException(
                     "slot " + blocker.slot() + ": a key is locked by a transaction that was not committed or aborted in"

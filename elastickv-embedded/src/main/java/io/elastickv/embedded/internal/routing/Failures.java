@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
 
 /** Builds the exceptions of failed operations: where, why, and whether they may have had an effect. */
-final class Failures {
+public final class Failures {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(20);
 
@@ -21,7 +21,7 @@ final class Failures {
         this.route = route;
     }
 
-    static ElastickvException of(boolean maybeApplied, String message) {
+    public static ElastickvException of(boolean maybeApplied, String message) {
         return maybeApplied ? new OutcomeUnknownException(message) : new UnavailableException(message);
     }
 

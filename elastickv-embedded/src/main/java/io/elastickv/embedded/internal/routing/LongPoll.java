@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.command.CoordinationAnswer;
+import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -7,8 +9,8 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
+import io.elastickv.embedded.internal.servicestate.Feeds;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.system.Feeds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,15 +45,16 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     }
 
     static boolean mayWait(Query query) {
-        return query instanceof SlotQuery.Changes || (query instanceof SlotQuery.Turn turn && turn.ticket() != 0);
+        return query instanceof SlotQuery.Changes
+                || (query instanceof CoordinationQuery.Turn turn && turn.ticket() != 0);
     }
 
     @Override
     public void answered(QueryResult result) {
         if (result instanceof SlotAnswer.Changes changes && changes.status() == SlotAnswer.Changes.Status.NOTHING_NEW) {
             await(Feeds.idOf(((SlotQuery.Changes) query).keys()), result);
-        } else if (result instanceof SlotAnswer.Turn turn && turn.token() == Ticket.WAITING && !turn.stale()) {
-            await(((SlotQuery.Turn) query).ticket(), result);
+        } else if (result instanceof CoordinationAnswer.Turn turn && turn.token() == Ticket.WAITING && !turn.stale()) {
+            await(((CoordinationQuery.Turn) query).ticket(), result);
         } else {
             reply.answered(result);
         }

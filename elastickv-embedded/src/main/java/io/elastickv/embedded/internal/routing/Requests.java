@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * blocking callers wait for room until their deadline: each of them has a thread that waits already. Others are
  * refused, as they might come without end. Thread-safe.
  */
-final class Requests {
+public final class Requests {
 
     private final Router router;
     private final boolean patient;
@@ -27,39 +27,44 @@ final class Requests {
      *
      * @param patient whether they wait for room
      */
-    Requests(Router router, boolean patient) {
+    public Requests(Router router, boolean patient) {
         this.router = router;
         this.patient = patient;
     }
 
     /** See {@link Router#whenOpen}. */
-    void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
+    public void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
         router.whenOpen(deadlineNanos, completion, start);
     }
 
     /** See {@link Router#whenActive}. */
-    void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
+    public void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
         router.whenActive(version, deadlineNanos, completion, start);
     }
 
     /** See {@link Router#openTable}. */
-    RouteTable openTable() {
+    public RouteTable openTable() {
         return router.openTable();
     }
 
     /** See {@link Router#route}. */
     @Nullable
-    ShardRoute route(int group) {
+    public ShardRoute route(int group) {
         return router.route(group);
     }
 
-    /** What the node admits. */
-    Admission admission() {
-        return router.admission();
+    /** Returns how many operations this node admits at a time. */
+    public int maxOperations() {
+        return router.admission().maxOperations();
+    }
+
+    /** Returns how many bytes of keys and values this node admits at a time. */
+    public long maxBytes() {
+        return router.admission().maxBytes();
     }
 
     /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
-    void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+    public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
         new BlockedRequests<>(
                         router,
@@ -71,12 +76,13 @@ final class Requests {
     }
 
     /** Calls {@code send}, and calls it again for as long as a transaction blocks the request. */
-    <R> void repeatWhileBlocked(long deadlineNanos, Consumer<Completion<R>> send, Completion<R> completion) {
+    public <R> void repeatWhileBlocked(long deadlineNanos, Consumer<Completion<R>> send, Completion<R> completion) {
         new BlockedRequests<>(router, deadlineNanos, null, send, completion).send();
     }
 
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
-    void writeOnce(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+    public void writeOnce(
+            int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         ShardRoute owner = openTable().ofSlot(slot);
         OverloadedException refusal = router.fullNodes().refusal(owner, command);
         if (refusal != null) {
@@ -85,12 +91,12 @@ final class Requests {
         }
         submit(
                 owner.client(),
-                new ShardOperation.Write(slot, command, System.nanoTime(), deadlineNanos, completion),
+                new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion),
                 bytes);
     }
 
     /** Reads from whoever owns {@code slot}; by {@link #whenOpen}. */
-    void read(
+    public void read(
             int slot,
             Query query,
             ReadConsistency consistency,
@@ -106,7 +112,7 @@ final class Requests {
     }
 
     /** Like {@link #read}, but the result may be {@link QueryResult.Blocked}. */
-    void readOnce(
+    public void readOnce(
             int slot,
             Query query,
             ReadConsistency consistency,
@@ -115,7 +121,7 @@ final class Requests {
         ShardClient client = openTable().ofSlot(slot).client();
         long maxStalenessNanos = stalenessNanos(consistency);
         ShardOperation.Read read = new ShardOperation.Read(
-                slot, null, query, maxStalenessNanos, System.nanoTime(), deadlineNanos, completion);
+                slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
             submit(client, read, LongPoll.mayWait(query) ? Router.ALWAYS_ADMITTED : 0);
@@ -145,7 +151,7 @@ final class Requests {
      *
      * @param dividedBy the table that says that it is their owner; null if what the shard owns does not matter
      */
-    void readOfSeveral(
+    public void readOfSeveral(
             @Nullable RouteTable dividedBy,
             ShardRoute owner,
             Query query,
@@ -154,7 +160,7 @@ final class Requests {
         Consumer<Completion<QueryResult>> send = told -> submit(
                 owner.client(),
                 new ShardOperation.Read(
-                        ShardOperation.NO_SLOT, dividedBy, query, 0, System.nanoTime(), deadlineNanos, told),
+                        ShardOperation.NO_SLOT, dividedBy, query, 0, scheduler().nanoTime(), deadlineNanos, told),
                 0);
         repeatWhileBlocked(deadlineNanos, send, completion);
     }
@@ -178,5 +184,9 @@ final class Requests {
         } catch (ArithmeticException e) {
             return Long.MAX_VALUE - 1;
         }
+    }
+
+    public Scheduler scheduler() {
+        return router.scheduler();
     }
 }

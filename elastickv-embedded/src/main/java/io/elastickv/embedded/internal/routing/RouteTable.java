@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class RouteTable {
 
     /** A run of slots and the shard that owns them, as of an epoch of its ownership. */
-    record Run(int first, int last, ShardRoute owner, long epoch) {
+    public record Run(int first, int last, ShardRoute owner, long epoch) {
 
         /** What others may be told. */
         Claim claim() {
@@ -124,7 +124,7 @@ public final class RouteTable {
     }
 
     /** All slots in order, divided among their owners. */
-    List<Run> runs() {
+    public List<Run> runs() {
         return runs;
     }
 }

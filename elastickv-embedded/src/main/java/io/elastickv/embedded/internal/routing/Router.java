@@ -51,7 +51,7 @@ public final class Router implements Routes {
     private final BiConsumer<Integer, RpcHandler> handlers;
     private final Admission admission;
     private final Backoff backoff;
-    private final Delays delays;
+    private final Scheduler scheduler;
     private final FullNodes fullNodes = new FullNodes();
     private final Object lock = new Object();
     private final WaitingRoom waiting;
@@ -85,7 +85,14 @@ public final class Router implements Routes {
      * @param maxBytes how many bytes of keys and values they may hold
      */
     public Router(String self, NodeRpc rpc, Predicate<String> reachable, int maxOperations, long maxBytes) {
-        this(self, callsOf(rpc, reachable), rpc::register, maxOperations, maxBytes, Backoff.RANDOM);
+        this(
+                self,
+                callsOf(rpc, reachable),
+                rpc::register,
+                maxOperations,
+                maxBytes,
+                Backoff.RANDOM,
+                new SystemScheduler(self));
     }
 
     private static Attempts.Calls callsOf(NodeRpc rpc, Predicate<String> reachable) {
@@ -109,14 +116,15 @@ public final class Router implements Routes {
             BiConsumer<Integer, RpcHandler> handlers,
             int maxOperations,
             long maxBytes,
-            Backoff backoff) {
+            Backoff backoff,
+            Scheduler scheduler) {
         this.self = self;
         this.calls = calls;
         this.handlers = handlers;
         this.waiting = new WaitingRoom(self, maxOperations);
         this.versions = new VersionGate(self, maxOperations);
         this.backoff = backoff;
-        this.delays = new Delays(self);
+        this.scheduler = scheduler;
         this.admission = new Admission(maxOperations, maxBytes);
         this.server = new RouterServer(self, this, calls, MemoryLimits.HERE.forwardedBytes());
     }
@@ -128,7 +136,7 @@ public final class Router implements Routes {
      * @param loopFor the loop on which a shard's operations run; that of the local replica if there is one
      */
     public void open(Collection<Claim> claims, IntFunction<EventLoop> loopFor) {
-        versions.opened();
+        versions.opened(scheduler.nanoTime());
         synchronized (lock) {
             this.loopFor = loopFor;
             book.learn(claims);
@@ -364,7 +372,7 @@ public final class Router implements Routes {
         }
         waiting.close(reason);
         versions.close(reason);
-        delays.close();
+        scheduler.close();
         for (ShardClient client : open) {
             try {
                 client.loop().execute(() -> client.close(reason));
@@ -421,7 +429,8 @@ public final class Router implements Routes {
     public void writeTo(int group, Command command, long deadlineNanos, Completion<CommandResult> completion) {
         submit(
                 client(group),
-                new ShardOperation.Write(ShardOperation.NO_SLOT, command, System.nanoTime(), deadlineNanos, completion),
+                new ShardOperation.Write(
+                        ShardOperation.NO_SLOT, command, scheduler.nanoTime(), deadlineNanos, completion),
                 ALWAYS_ADMITTED);
     }
 
@@ -444,7 +453,7 @@ public final class Router implements Routes {
                         null,
                         query,
                         Requests.stalenessNanos(consistency),
-                        System.nanoTime(),
+                        scheduler.nanoTime(),
                         deadlineNanos,
                         completion),
                 bytes);
@@ -458,8 +467,13 @@ public final class Router implements Routes {
         return admission.metrics();
     }
 
-    Delays delays() {
-        return delays;
+    public Scheduler scheduler() {
+        return scheduler;
+    }
+
+    /** Returns whether this node knows that the cluster has activated the given cluster version. */
+    public boolean isActive(int version) {
+        return versions.isActive(version);
     }
 
     Admission admission() {
@@ -467,7 +481,7 @@ public final class Router implements Routes {
     }
 
     /** Whether the node serves no more. */
-    boolean isShutDown() {
+    public boolean isShutDown() {
         return refusal != null;
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
@@ -145,7 +146,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         if (envelope.length > CommandLimits.MAX_COMMAND_BYTES && operation.attempts == 0) {
             // In the log it could not be sent to the other replicas, for ever.
             finish(operation);
-            operation.fail(ApiMapping.invalid(
+            operation.fail(new InvalidRequestException(
                     Reason.INVALID_ARGUMENT,
                     "encoded size of the keys and values = " + envelope.length + " bytes: must be at most "
                             + CommandLimits.MAX_COMMAND_BYTES));

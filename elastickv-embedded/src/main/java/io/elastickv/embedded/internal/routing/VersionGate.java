@@ -24,8 +24,8 @@ final class VersionGate {
     }
 
     /** The node is in its cluster. */
-    void opened() {
-        knownNanos = System.nanoTime() + NEWS_NANOS;
+    void opened(long nowNanos) {
+        knownNanos = nowNanos + NEWS_NANOS;
     }
 
     /** For one thread. */
@@ -37,6 +37,10 @@ final class VersionGate {
                 room.open();
             }
         });
+    }
+
+    boolean isActive(int version) {
+        return version <= active;
     }
 
     void enter(int version, long deadlineNanos, Completion<?> completion, Runnable start) {

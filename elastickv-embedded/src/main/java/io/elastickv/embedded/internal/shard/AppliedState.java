@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
-import io.elastickv.embedded.internal.system.SystemState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +23,8 @@ final class AppliedState {
     final long versionOffset;
 
     final @Nullable GivenChunk given;
-    final SystemState system;
-    final SystemExecutor executor;
+    final ServiceState system;
+    final ServiceExecutor executor;
     final QueryExecutor queries;
 
     /**
@@ -49,7 +49,7 @@ final class AppliedState {
             LoadMeter meter,
             long versionOffset,
             @Nullable GivenChunk given,
-            @Nullable SystemState before) {
+            @Nullable ServiceState before) {
         this.epoch = epoch;
         this.owned = owned;
         this.store = TrackedStore.of(entries);
@@ -57,10 +57,10 @@ final class AppliedState {
         this.versionOffset = versionOffset;
         this.given = given;
         this.system = owned.isEmpty()
-                ? new SystemState(store, 0, -1, null)
-                : new SystemState(store, owned.first(), owned.last(), before);
-        this.executor =
-                new SystemExecutor(epoch, owned, system, new CommandExecutor(epoch, owned, store, system, meter));
+                ? new ServiceState(store, 0, -1, null)
+                : new ServiceState(store, owned.first(), owned.last(), before);
+        this.executor = new ServiceExecutor(
+                epoch, owned, this.store, system, new CommandExecutor(epoch, owned, store, system, meter));
         this.queries = new QueryExecutor(epoch, owned, store, system, meter);
     }
 

@@ -20,11 +20,11 @@ import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
-import io.elastickv.embedded.internal.system.KeyRanges;
-import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -48,10 +48,10 @@ final class CommandExecutor {
     private final CommandResult wrongShard;
     private final SlotRanges owned;
     private final ShardStore store;
-    private final SystemState system;
+    private final ServiceState system;
     private final LoadMeter meter;
 
-    CommandExecutor(long epoch, SlotRanges owned, ShardStore store, SystemState system, LoadMeter meter) {
+    CommandExecutor(long epoch, SlotRanges owned, ShardStore store, ServiceState system, LoadMeter meter) {
         this.wrongShard = new CommandResult.WrongShard(epoch);
         this.owned = owned;
         this.store = store;

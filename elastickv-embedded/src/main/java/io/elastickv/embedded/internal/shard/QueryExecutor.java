@@ -7,12 +7,12 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ScanResult;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
-import io.elastickv.embedded.internal.system.SystemState;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +38,10 @@ final class QueryExecutor {
     private final QueryResult wrongShard;
     private final SlotRanges owned;
     private final ShardStore store;
-    private final SystemState system;
+    private final ServiceState system;
     private final LoadMeter meter;
 
-    QueryExecutor(long epoch, SlotRanges owned, ShardStore store, SystemState system, LoadMeter meter) {
+    QueryExecutor(long epoch, SlotRanges owned, ShardStore store, ServiceState system, LoadMeter meter) {
         this.wrongShard = new QueryResult.WrongShard(epoch);
         this.owned = owned;
         this.store = store;

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.raft.StateMachine;
+import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotMovedException;
@@ -22,7 +23,6 @@ import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
-import io.elastickv.embedded.internal.system.SystemState;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -525,7 +525,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */
-    public SystemState system() {
+    public ServiceState system() {
         return state.system;
     }
 

@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.MergeChunk;
-import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -15,7 +15,6 @@ import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,10 +40,10 @@ final class SlotQueries {
             return new QueryResult.WrongShard(state.epoch);
         } else if (query instanceof SlotQuery.Changes changes) {
             return state.system.feeds.read(changes, version, now);
-        } else if (query instanceof SlotQuery.Turn turn) {
-            return state.system.leases.turn(turn, now);
-        } else if (query instanceof SlotQuery.Observe observe) {
-            return observe(state, observe, version, now);
+        } else if (query instanceof CoordinationQuery turn) {
+            return state.system.leases.answer(turn, now);
+        } else if (query instanceof TransactionQuery observe) {
+            return TransactionQueries.answer(state, observe, version, now);
         }
         SlotQuery.Entries asked = (SlotQuery.Entries) query;
         int last = Math.min(asked.lastSlot(), state.owned.endOfRun(asked.slot()));
@@ -55,28 +54,7 @@ final class SlotQueries {
         return page;
     }
 
-    private static QueryResult observe(AppliedState state, SlotQuery.Observe query, long version, long now) {
-        Optional<Blocker> waitedFor =
-                query.yields() ? state.system.intents.writers.of(query.keys(), now) : Optional.empty();
-        if (waitedFor.isPresent()) {
-            return new QueryResult.Blocked(waitedFor.get());
-        }
-        QueryResult read = state.queries.execute(new Query.GetMany(query.keys()), now, true);
-        if (!(read instanceof QueryResult.Values found)) {
-            return read;
-        }
-        List<SlotAnswer.Observed.Seen> seen = new ArrayList<>();
-        for (byte[] key : query.keys()) {
-            StoredValue value = found.values().get(seen.size());
-            EntryInfo evenExpired = state.store.describe(query.slot(), key);
-            seen.add(new SlotAnswer.Observed.Seen(
-                    value == null || query.withValues() ? value : withoutValue(evenExpired),
-                    evenExpired == null ? state.system.removals.absentSince(key, version) : evenExpired.version()));
-        }
-        return new SlotAnswer.Observed(version, seen);
-    }
-
-    private static @Nullable StoredValue withoutValue(@Nullable EntryInfo entry) {
+    static @Nullable StoredValue withoutValue(@Nullable EntryInfo entry) {
         return entry == null ? null : new StoredValue(NOTHING, entry.version(), entry.expiresAtMillis());
     }
 

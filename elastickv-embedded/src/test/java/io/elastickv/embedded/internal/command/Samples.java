@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /** Fixed and random examples of each kind of command, result and query. */
 final class Samples {
@@ -36,6 +37,10 @@ final class Samples {
     }
 
     static List<Precondition> preconditions() {
+        return withServices(Precondition.class, corePreconditions());
+    }
+
+    private static List<Precondition> corePreconditions() {
         return List.of(
                 Precondition.ALWAYS,
                 Precondition.ABSENT,
@@ -60,8 +65,12 @@ final class Samples {
     }
 
     static List<Command> commands() {
+        return withServices(Command.class, coreCommands());
+    }
+
+    private static List<Command> coreCommands() {
         List<Command> commands = new ArrayList<>(onSlots());
-        for (Precondition condition : preconditions()) {
+        for (Precondition condition : corePreconditions()) {
             commands.add(new Command.Put(b("k"), b("v"), condition, ExpiryChange.NEVER, false));
             commands.add(new Command.Delete(b("k"), condition, true));
         }
@@ -136,6 +145,10 @@ final class Samples {
     }
 
     static List<CommandResult> results() {
+        return withServices(CommandResult.class, coreResults());
+    }
+
+    private static List<CommandResult> coreResults() {
         StoredValue value = new StoredValue(b("value"), 77, 123_456);
         return List.of(
                 new CommandResult.Written(true, 5, null),
@@ -162,12 +175,14 @@ final class Samples {
                 new CommandResult.Done(),
                 new CommandResult.ShardSplit(70_000),
                 new CommandResult.Blocked(new Blocker(ID, 5, false)),
-                new CommandResult.Decided(true, false, 9),
-                new CommandResult.Leased(-2),
                 new CommandResult.Covered(300));
     }
 
     static List<Query> queries() {
+        return withServices(Query.class, coreQueries());
+    }
+
+    private static List<Query> coreQueries() {
         return List.of(
                 new Query.Get(b("k")),
                 new Query.Describe(b("k")),
@@ -180,9 +195,6 @@ final class Samples {
                 new Query.SlotKeys(5, 100),
                 new Query.RandomKey(-1),
                 new SlotQuery.Entries(1, b(""), 9, b("p"), SlotQuery.Entries.Detail.KEYS),
-                new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(RANGE), true),
-                new SlotQuery.Observe(1, List.of(b("k")), true, false),
-                new SlotQuery.Turn(1, b("l"), -5),
                 rangeQueries().get(0),
                 rangeQueries().get(1),
                 rangeQueries().get(2),
@@ -190,6 +202,10 @@ final class Samples {
     }
 
     static List<QueryResult> queryResults() {
+        return withServices(QueryResult.class, coreQueryResults());
+    }
+
+    private static List<QueryResult> coreQueryResults() {
         StoredValue value = new StoredValue(b("value"), 77, 0);
         return List.of(
                 new QueryResult.Value(value),
@@ -211,8 +227,6 @@ final class Samples {
                         List.of(new SlotAnswer.Changes.Part(
                                 List.of(new KeyChange(RANGE.position(), KeyChange.Kind.EXPIRE, b("k"), b(""))),
                                 RANGE))),
-                new SlotAnswer.Observed(9, List.of(new SlotAnswer.Observed.Seen(null, 8))),
-                new SlotAnswer.Turn(-1, true, "n"),
                 rangePage());
     }
 
@@ -241,5 +255,17 @@ final class Samples {
         byte[] bytes = new byte[random.nextInt(max + 1)];
         random.nextBytes(bytes);
         return bytes;
+    }
+
+    private static <T> List<T> withServices(Class<T> type, List<T> core) {
+        Stream<T> services = Stream.of(
+                        TransactionSamples.all(),
+                        TransactionReadSamples.all(),
+                        CoordinationSamples.all(),
+                        WatchSamples.all())
+                .flatMap(List::stream)
+                .filter(type::isInstance)
+                .map(type::cast);
+        return Stream.concat(core.stream(), services).toList();
     }
 }

@@ -8,17 +8,17 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.client.map.MapFormat;
+import io.elastickv.embedded.internal.client.map.MapServices;
+import io.elastickv.embedded.internal.client.map.SizeBounds;
+import io.elastickv.embedded.internal.client.map.StoreMap;
+import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.map.MapFormat;
-import io.elastickv.embedded.internal.map.MapServices;
-import io.elastickv.embedded.internal.map.SizeBounds;
-import io.elastickv.embedded.internal.map.StoreMap;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -178,8 +178,10 @@ final class MapCostTest {
         var tryLock =
                 new LeaseCommand(KeySlot.of(lock), lock, LeaseCommand.Action.TRY, new Ticket(1, 1, 1, 10_000, "n1"));
         await().atMost(PATIENCE)
-                .until(() ->
-                        ((CommandResult.Leased) fixture.store.write(tryLock).join()).token() > 0);
+                .until(() -> ((CoordinationResult.Leased)
+                                        fixture.store.write(tryLock).join())
+                                .token()
+                        > 0);
         int reads = fixture.longReads.get() - SHARDS * polls[0];
         assertThat(map.size()).isBetween(maxSize * 89L / 100, maxSize * 92L / 100);
         return reads;

@@ -118,9 +118,14 @@ final class ShardWorld implements AutoCloseable {
         }
         history.addAll(claims);
         for (int i = 0; i < routerCount; i++) {
-            Router router =
-                    new Router("c" + i, this::call, (method, handler) -> {}, 100_000, 1 << 30, new Backoff(bound ->
-                            (long) (random.nextDouble() * bound)));
+            Router router = new Router(
+                    "c" + i,
+                    this::call,
+                    (method, handler) -> {},
+                    100_000,
+                    1 << 30,
+                    new Backoff(bound -> (long) (random.nextDouble() * bound)),
+                    new SystemScheduler("test"));
             router.open(claims, id -> manual.loop());
             routers.add(router);
         }

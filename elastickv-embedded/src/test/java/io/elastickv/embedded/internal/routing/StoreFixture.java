@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.commit.Coordinators;
+import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.txn.Coordinators;
+import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
@@ -25,7 +28,6 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
-import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,7 +76,8 @@ final class StoreFixture implements AutoCloseable {
                 handlers::put,
                 1000,
                 64 << 20,
-                Backoff.RANDOM);
+                Backoff.RANDOM,
+                new SystemScheduler("test"));
         store = new Store(
                 router,
                 new CallbackBatcher(callbacks),

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.ElastickvException;
 
 /** A completion that keeps what it was told, and insists on being told once. */
-class Told<T> implements Completion<T> {
+public class Told<T> implements Completion<T> {
 
     private int times;
     private T result;
@@ -23,21 +23,21 @@ class Told<T> implements Completion<T> {
         failure = cause;
     }
 
-    synchronized int times() {
+    public synchronized int times() {
         return times;
     }
 
-    synchronized boolean succeeded() {
+    public synchronized boolean succeeded() {
         return times > 0 && failure == null;
     }
 
-    synchronized T result() {
+    public synchronized T result() {
         assertThat(times).as("times told").isEqualTo(1);
         assertThat(failure).isNull();
         return result;
     }
 
-    synchronized ElastickvException failure() {
+    public synchronized ElastickvException failure() {
         assertThat(times).as("times told").isEqualTo(1);
         assertThat(failure).isNotNull();
         return failure;

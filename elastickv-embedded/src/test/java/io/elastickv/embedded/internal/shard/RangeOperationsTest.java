@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
+import static io.elastickv.embedded.internal.servicestate.KeyRanges.bounds;
 import static io.elastickv.embedded.internal.shard.ShardFixture.b;
-import static io.elastickv.embedded.internal.system.KeyRanges.bounds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,8 +20,10 @@ import io.elastickv.embedded.internal.command.RangePage;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
@@ -319,8 +321,8 @@ final class RangeOperationsTest {
     }
 
     private long absentSince(int number) {
-        SlotQuery.Observe look = new SlotQuery.Observe(SLOT, List.of(b(key(number))), false, false);
-        return ((SlotAnswer.Observed) shard.query(look)).keys().get(0).unchangedSince();
+        TransactionQuery.Observe look = new TransactionQuery.Observe(SLOT, List.of(b(key(number))), false, false);
+        return ((TransactionAnswer.Observed) shard.query(look)).keys().get(0).unchangedSince();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
@@ -23,12 +24,14 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.servicestate.Leases;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
-import io.elastickv.embedded.internal.system.Leases;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -83,28 +86,30 @@ final class SystemStateTest {
 
     @Test
     void aPreparedFenceKeepsOnlyItsOwnHolderInPlace() {
-        long token = ((CommandResult.Leased) apply(lease(LeaseCommand.Action.TRY, 1))).token();
+        long token = ((CoordinationResult.Leased) apply(lease(LeaseCommand.Action.TRY, 1))).token();
         apply(lease(LeaseCommand.Action.TRY, 2));
         apply(new TransactionCommand.Prepare(
                 ID,
                 SLOT,
                 new Command.AtomicBatch(
                         List.of(new Command.Requirement(Leases.keyOf(KEY), new Precondition.Held(token))), List.of())));
-        assertThat(apply(lease(LeaseCommand.Action.RELEASE, 2))).isEqualTo(new CommandResult.Leased(Ticket.ABSENT));
+        assertThat(apply(lease(LeaseCommand.Action.RELEASE, 2)))
+                .isEqualTo(new CoordinationResult.Leased(Ticket.ABSENT));
         now += 60_000;
         assertThat(apply(lease(LeaseCommand.Action.TRY, 3))).isInstanceOf(CommandResult.Blocked.class);
     }
 
     @Test
     void removalsOfOtherKeysDoNotSpoilWhatWasSeenAbsent() {
-        SlotQuery.Observe look = new SlotQuery.Observe(SLOT, List.of(KEY), false, false);
-        SlotAnswer.Observed first = (SlotAnswer.Observed) machine.query(look, now);
+        TransactionQuery.Observe look = new TransactionQuery.Observe(SLOT, List.of(KEY), false, false);
+        TransactionAnswer.Observed first = (TransactionAnswer.Observed) machine.query(look, now);
         for (int i = 0; i < 2_000; i++) {
             byte[] other = ("{a}" + i).getBytes(UTF_8);
             apply(put(other, 1, ExpiryChange.NEVER));
             apply(new Command.DeleteAll(List.of(other)));
         }
-        assertThat(((SlotAnswer.Observed) machine.query(look, now)).keys()).isEqualTo(first.keys());
+        assertThat(((TransactionAnswer.Observed) machine.query(look, now)).keys())
+                .isEqualTo(first.keys());
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.base;
 
-import io.elastickv.embedded.internal.routing.CallbackBatcher;
+import io.elastickv.embedded.internal.client.CallbackBatcher;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;

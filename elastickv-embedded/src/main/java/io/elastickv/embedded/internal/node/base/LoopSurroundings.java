@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
+import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.routing.CallbackBatcher;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.WireLoop;
 

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -10,7 +11,6 @@ import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.routing.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

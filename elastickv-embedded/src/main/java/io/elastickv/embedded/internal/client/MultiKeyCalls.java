@@ -1,0 +1,216 @@
+package io.elastickv.embedded.internal.client;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.MultiGetResult;
+import io.elastickv.api.MultiPutResult;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.Requests;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The operations of the API on several keys. */
+public final class MultiKeyCalls {
+
+    private MultiKeyCalls() {}
+
+    public static Call<MultiGetResult> getAll(Collection<Bytes> keys) {
+        List<byte[]> asked = new ArrayList<>();
+        for (Bytes key : new LinkedHashSet<>(keys)) {
+            asked.add(ApiMapping.checkKey(key));
+        }
+        boolean oneSlot = ApiMapping.inOneSlot(asked);
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (asked.isEmpty()) {
+                completion.success(new MultiGetResult(Map.of(), true));
+                return;
+            }
+            Map<Bytes, VersionedValue> found = new ConcurrentHashMap<>();
+            getFrom(
+                    requests,
+                    asked,
+                    !oneSlot,
+                    found,
+                    deadlineNanos,
+                    ShardCalls.mapped(
+                            done -> {
+                                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>();
+                                for (byte[] key : asked) {
+                                    Bytes wrapped = UnsafeBytes.wrap(key);
+                                    VersionedValue value = found.get(wrapped);
+                                    if (value != null) {
+                                        inOrder.put(wrapped, value);
+                                    }
+                                }
+                                return new MultiGetResult(Collections.unmodifiableMap(inOrder), oneSlot);
+                            },
+                            completion));
+        });
+    }
+
+    /**
+     * Reads {@code keys} from their shards; those of a shard that does not own all of its part any more are divided
+     * anew.
+     *
+     * @param divisible whether they may be read at different times, and so in halves if they are too much for one
+     *     answer
+     */
+    private static void getFrom(
+            Requests requests,
+            List<byte[]> keys,
+            boolean divisible,
+            Map<Bytes, VersionedValue> found,
+            long deadlineNanos,
+            Completion<Boolean> completion) {
+        RouteTable table = requests.openTable();
+        Map<ShardRoute, List<byte[]>> parts = ShardCalls.byShard(table, keys);
+        Gather<Boolean> gather = new Gather<>(parts.size(), false, completion, () -> true);
+        parts.forEach((shard, part) -> {
+            Completion<Boolean> end = gather.part(done -> {});
+            requests.readOfSeveral(table, shard, new Query.GetMany(part), deadlineNanos, new Completion<>() {
+                @Override
+                public void success(QueryResult result) {
+                    if (result instanceof QueryResult.WrongShard) {
+                        getFrom(requests, part, divisible, found, deadlineNanos, end);
+                        return;
+                    }
+                    if (result instanceof QueryResult.TooLarge && divisible && part.size() > 1) {
+                        int half = part.size() / 2;
+                        getFrom(
+                                requests,
+                                part.subList(0, half),
+                                true,
+                                found,
+                                deadlineNanos,
+                                whenDone(
+                                        end,
+                                        () -> getFrom(
+                                                requests,
+                                                part.subList(half, part.size()),
+                                                true,
+                                                found,
+                                                deadlineNanos,
+                                                end)));
+                        return;
+                    }
+                    if (!(result instanceof QueryResult.Values values)) {
+                        end.failure(ShardCalls.unexpected(-1, result));
+                        return;
+                    }
+                    for (int i = 0; i < part.size(); i++) {
+                        StoredValue value = values.values().get(i);
+                        if (value != null) {
+                            found.put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
+                        }
+                    }
+                    end.success(true);
+                }
+
+                @Override
+                public void failure(ElastickvException failure) {
+                    end.failure(failure);
+                }
+            });
+        });
+    }
+
+    /** Goes on with {@code next} after a success, and fails as {@code end} otherwise. */
+    private static Completion<Boolean> whenDone(Completion<Boolean> end, Runnable next) {
+        return new Completion<>() {
+            @Override
+            public void success(Boolean done) {
+                next.run();
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                end.failure(failure);
+            }
+        };
+    }
+
+    static Call<MultiPutResult> putAll(Map<Bytes, Bytes> entries) {
+        Map<Integer, Map.Entry<List<byte[]>, List<byte[]>>> bySlot = new LinkedHashMap<>();
+        Map<Integer, Integer> sizes = new LinkedHashMap<>();
+        entries.forEach((key, value) -> {
+            byte[] k = ApiMapping.checkKey(key);
+            byte[] v = ApiMapping.checkValue(value);
+            int slot = KeySlot.of(k);
+            Map.Entry<List<byte[]>, List<byte[]>> part =
+                    bySlot.computeIfAbsent(slot, s -> Map.entry(new ArrayList<>(), new ArrayList<>()));
+            part.getKey().add(k);
+            part.getValue().add(v);
+            ApiMapping.checkBatchBytes(sizes.merge(slot, k.length + v.length, Integer::sum));
+        });
+        int written = entries.size();
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (bySlot.isEmpty()) {
+                completion.success(new MultiPutResult(true, 0));
+                return;
+            }
+            Gather<MultiPutResult> gather = new Gather<>(
+                    bySlot.size(), true, completion, () -> new MultiPutResult(bySlot.size() == 1, written));
+            SlotWrites writes = new SlotWrites(requests, deadlineNanos);
+            bySlot.forEach((slot, part) -> writes.add(
+                    slot,
+                    new Command.PutAll(part.getKey(), part.getValue()),
+                    sizes.getOrDefault(slot, 0),
+                    gather.part(count -> {})));
+            writes.start();
+        });
+    }
+
+    static Call<Long> deleteAll(Collection<Bytes> keys) {
+        Map<Integer, List<byte[]>> bySlot = new LinkedHashMap<>();
+        Map<Integer, Integer> sizes = new LinkedHashMap<>();
+        for (Bytes key : new LinkedHashSet<>(keys)) {
+            byte[] k = ApiMapping.checkKey(key);
+            int slot = KeySlot.of(k);
+            bySlot.computeIfAbsent(slot, s -> new ArrayList<>()).add(k);
+            ApiMapping.checkBatchBytes(sizes.merge(slot, k.length, Integer::sum));
+        }
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (bySlot.isEmpty()) {
+                completion.success(0L);
+                return;
+            }
+            long[] deleted = new long[1];
+            Gather<Long> gather = new Gather<>(bySlot.size(), true, completion, () -> deleted[0]);
+            SlotWrites writes = new SlotWrites(requests, deadlineNanos);
+            bySlot.forEach((slot, part) -> writes.add(
+                    slot,
+                    new Command.DeleteAll(part),
+                    sizes.getOrDefault(slot, 0),
+                    gather.part(count -> deleted[0] += count.count())));
+            writes.start();
+        });
+    }
+
+    static Call<BatchResult> execute(Batch batch) {
+        SlotBatch checked = SlotBatch.of(batch);
+        Call<BatchResult> call = ShardCalls.command(
+                checked.slot(), checked.command(), checked.bytes(), CommandResult.BatchDone.class, SlotBatch::result);
+        return checked.command().steps().stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
+                ? ShardCalls.since(ClusterVersion.SECOND, call)
+                : call;
+    }
+}

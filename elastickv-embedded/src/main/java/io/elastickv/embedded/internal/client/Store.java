@@ -1,0 +1,246 @@
+package io.elastickv.embedded.internal.client;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.SlotRange;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.SlotAnswer;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.Requests;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.Scheduler;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store with one timeout and one place where its futures complete: what its two views share, and what maps,
+ * watches, locks and transactions stand on. Thread-safe.
+ */
+public final class Store {
+    /** The calls of the API that span slots, which a higher layer has. */
+    public interface AcrossSlots {
+        <T extends @Nullable Object> T transact(Store store, Function<Transaction, T> body);
+
+        Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys);
+
+        CompletableFuture<BatchResult> executeFenced(Store store, Batch batch);
+    }
+
+    private final Router router;
+    private final Executor callbacks;
+    private final long timeoutNanos;
+    private final AcrossSlots acrossSlots;
+    private final Requests requests;
+    private final BlockingStore blocking = new BlockingStore(this);
+    private final AsyncStore async = new AsyncStore(this);
+
+    /**
+     * A store on {@code router}.
+     *
+     * @param callbacks completes the futures
+     */
+    public Store(Router router, CallbackBatcher callbacks, Duration timeout, AcrossSlots acrossSlots) {
+        this(router, callbacks::add, Timeouts.nanos(timeout), acrossSlots, new Requests(router, false));
+    }
+
+    private Store(Router router, Executor callbacks, long timeoutNanos, AcrossSlots acrossSlots, Requests requests) {
+        this.router = router;
+        this.callbacks = callbacks;
+        this.timeoutNanos = timeoutNanos;
+        this.acrossSlots = acrossSlots;
+        this.requests = requests;
+    }
+
+    /** The blocking view. */
+    public KeyValueStore blocking() {
+        return blocking;
+    }
+
+    /** The asynchronous view. */
+    public AsyncKeyValueStore async() {
+        return async;
+    }
+
+    public Duration timeout() {
+        return Duration.ofNanos(timeoutNanos);
+    }
+
+    public Store withTimeout(Duration timeout) {
+        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests);
+    }
+
+    /** Returns the time of the node's monotonic clock, to which all deadlines refer. */
+    public long nanoTime() {
+        return router.scheduler().nanoTime();
+    }
+
+    public Scheduler scheduler() {
+        return router.scheduler();
+    }
+
+    /** Returns whether this node knows that the cluster has activated the given cluster version. */
+    public boolean isActive(int version) {
+        return router.isActive(version);
+    }
+
+    /** When the time of a call is up that begins now. */
+    public long deadlineNanos() {
+        return nanoTime() + timeoutNanos;
+    }
+
+    /** For the next step of a call that has begun before. */
+    public Store until(long deadlineNanos) {
+        return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests);
+    }
+
+    /** Completes its futures on event loops: for stages that are short and run none of the application's code. */
+    public Store direct() {
+        return completingOn(Runnable::run);
+    }
+
+    public Store completingOn(Executor executor) {
+        return new Store(router, executor, timeoutNanos, acrossSlots, requests);
+    }
+
+    /** These slots in order, divided as their owners are, as far as is known: for asking all of those at once. */
+    public List<SlotRange> byOwner(int first, int last) {
+        RouteTable table = router.table();
+        if (first > last) {
+            return List.of();
+        }
+        return table == null
+                ? List.of(new SlotRange(first, last))
+                : table.runs().stream()
+                        .filter(run -> run.last() >= first && run.first() <= last)
+                        .map(run -> new SlotRange(Math.max(first, run.first()), Math.min(last, run.last())))
+                        .toList();
+    }
+
+    /** Returns whether the node is in a cluster and knows a leader for each shard that owns some of these slots. */
+    public boolean knowsLeadersOf(SlotRange slots) {
+        RouteTable table = router.table();
+        return table != null
+                && table.runs().stream()
+                        .filter(run -> run.last() >= slots.first() && run.first() <= slots.last())
+                        .allMatch(run -> run.owner().leader() != null);
+    }
+
+    /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */
+    public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
+        CallerThread.checkMayBlock();
+        CallerThread caller = new CallerThread(router.scheduler().newCallerQueue());
+        return caller.await(
+                call.apply(new Store(router, caller, timeoutNanos, acrossSlots, new Requests(router, true))), changes);
+    }
+
+    /** Only those count against the node's limits that carry data: the others end or keep alive what is under way. */
+    public CompletableFuture<CommandResult> write(Command.OnSlot command) {
+        boolean carriesData =
+                command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.Commit;
+        return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
+    }
+
+    public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
+        return future(ShardCalls.since(
+                ClusterVersion.SECOND,
+                ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result)));
+    }
+
+    /** Linearizably. */
+    public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
+        return future(ShardCalls.since(
+                ClusterVersion.SECOND,
+                ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+    }
+
+    /** Sends a range query to the shard that owns the query's slot. */
+    public <R extends QueryResult> CompletableFuture<R> readRange(RangeQuery query, Class<R> type) {
+        return future(RangeCalls.read(query, type));
+    }
+
+    /**
+     * Runs {@code task} where futures complete, later; at once when the node {@link #hasEnded}. Returns what cancels
+     * it.
+     */
+    public Runnable after(long nanos, Runnable task) {
+        return router.scheduler().after(nanos, () -> callback(task));
+    }
+
+    /** The pause after an attempt that others have spoilt; fails if there is no time for another one. */
+    public CompletableFuture<Boolean> backOff(int attempt, long deadlineNanos) {
+        long pauseNanos = router.scheduler().backoffNanos(attempt);
+        // An attempt that is begun at the last moment would end as unknown.
+        if (deadlineNanos - nanoTime() < pauseNanos + timeoutNanos / 10) {
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1)
+                            + " attempts; retry later",
+                    Duration.ofMillis(50)));
+        }
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        after(pauseNanos, () -> over.complete(true));
+        return over;
+    }
+
+    /** Whether the node is closed or has failed. */
+    public boolean hasEnded() {
+        return router.isShutDown();
+    }
+
+    /** Runs it where futures complete. */
+    public void callback(Runnable callback) {
+        callbacks.execute(callback);
+    }
+
+    AcrossSlots acrossSlots() {
+        return acrossSlots;
+    }
+
+    /** Starts a call that waits for room if the node has too much under way. */
+    <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
+        call.start(new Requests(router, true), deadlineNanos(), completion);
+    }
+
+    <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
+        if (timeoutNanos == 0) {
+            return CompletableFuture.failedFuture(new UnavailableException(
+                    "the operation timed out before its next step could start. The timeout includes the"
+                            + " time spent in your function or transaction body; use withTimeout to allow more time"));
+        }
+        CompletableFuture<T> future = new CompletableFuture<>();
+        call.start(requests, deadlineNanos(), new Completion<>() {
+            @Override
+            public void success(T result) {
+                callback(() -> future.complete(result));
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                callback(() -> future.completeExceptionally(failure));
+            }
+        });
+        return future;
+    }
+}

@@ -1,0 +1,86 @@
+package io.elastickv.embedded.internal.client.coordination;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedLatch;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A latch is a counter of how often it was counted down, so that no count competes with another; those who wait watch
+ * it.
+ */
+record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes, long initial)
+        implements DistributedLatch {
+    static Bytes keyOf(String name) {
+        return Bytes.utf8(new String(ReservedKeys.mapPrefix("ekv.latches"), UTF_8) + name);
+    }
+
+    @Override
+    public long countDown() {
+        return Math.max(0, initial - store.increment(key, 1));
+    }
+
+    @Override
+    public long count() {
+        return countBy(store);
+    }
+
+    private long countBy(KeyValueStore reader) {
+        return left(reader.get(key).map(VersionedValue::value).orElse(null));
+    }
+
+    private long left(@Nullable Bytes counter) {
+        return counter == null ? initial : Math.max(0, initial - Codecs.int64().decode(counter));
+    }
+
+    @Override
+    public boolean await(Duration wait) throws InterruptedException {
+        long deadlineNanos =
+                System.nanoTime() + Math.max(0, Math.min(TimeUnit.NANOSECONDS.convert(wait), Tickets.FOR_EVER_NANOS));
+        if (isOpenNow()) {
+            return true;
+        }
+        CompletableFuture<Boolean> open = new CompletableFuture<>();
+        Consumer<Change<Bytes, Bytes>> listener = change -> {
+            if (left(change.value()) == 0) {
+                open.complete(true);
+            }
+        };
+        try (Watch.Registration ignored = changes.withState().listen(listener, open::completeExceptionally)) {
+            return open.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            return false;
+        } catch (ExecutionException e) {
+            throw new UnavailableException("cannot wait for latch " + key.toUtf8() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** However short the wait, a read gets its round. An outage is waited out by the watch. */
+    private boolean isOpenNow() {
+        try {
+            return countBy(store.withTimeout(Duration.ofNanos(Tickets.ROUND_NANOS))) == 0;
+        } catch (UnavailableException | OverloadedException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public void reset() {
+        store.delete(key);
+    }
+}

@@ -1,0 +1,145 @@
+package io.elastickv.embedded.internal.client.coordination;
+
+import io.elastickv.api.Fence;
+import io.elastickv.api.FencedLock;
+import io.elastickv.api.Grant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+
+/**
+ * One side of a read-write lock. The cluster sees one ticket for each thread; how often that has locked is counted
+ * here.
+ */
+final class ThreadLock implements FencedLock {
+    record Holder(String name, Thread thread) {}
+
+    /** @param exclusive whether the grant is a writer's, which also covers that thread's read locks */
+    record Hold(Grant grant, boolean exclusive, int reads, int writes) {
+        Hold plus(boolean write, int change) {
+            return new Hold(grant, exclusive, write ? reads : reads + change, write ? writes + change : writes);
+        }
+    }
+
+    private final Tickets tickets;
+    private final Tickets.Wanted wanted;
+    private final boolean write;
+    private final Map<Holder, Hold> holds;
+
+    /** @param holds of all locks of the node, so that two objects of one name are one lock */
+    ThreadLock(Tickets tickets, Tickets.Wanted wanted, Map<Holder, Hold> holds) {
+        this.tickets = tickets;
+        this.wanted = wanted;
+        this.write = wanted.permits() == wanted.capacity();
+        this.holds = holds;
+    }
+
+    private Holder self() {
+        return new Holder(wanted.name(), Thread.currentThread());
+    }
+
+    @Override
+    public void lock() {
+        uninterruptibly(Tickets.FOR_EVER_NANOS);
+    }
+
+    @Override
+    public void lockInterruptibly() throws InterruptedException {
+        acquire(Tickets.FOR_EVER_NANOS);
+    }
+
+    @Override
+    public boolean tryLock() {
+        return uninterruptibly(0);
+    }
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+        return acquire(unit.toNanos(time));
+    }
+
+    private boolean uninterruptibly(long waitNanos) {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return acquire(waitNanos);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private boolean acquire(long waitNanos) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        Hold hold = holds.get(self());
+        if (hold == null) {
+            Optional<TicketLease> grant = tickets.acquire(wanted, waitNanos);
+            grant.ifPresent(granted -> holds.put(self(), new Hold(granted, write, 0, 0).plus(write, 1)));
+            return grant.isPresent();
+        }
+        if (write && !hold.exclusive) {
+            throw new IllegalStateException("this thread holds the read lock of " + wanted.name()
+                    + ", so acquiring the write lock would deadlock; release the read lock first");
+        }
+        if (!hold.grant.isHeld()) {
+            throw lost();
+        }
+        holds.put(self(), hold.plus(write, 1));
+        return true;
+    }
+
+    @Override
+    public void unlock() {
+        Hold hold = own();
+        if (hold.reads + hold.writes > 1) {
+            holds.put(self(), hold.plus(write, -1));
+            return;
+        }
+        holds.remove(self());
+        try (Grant grant = hold.grant) {
+            if (!grant.isHeld()) {
+                throw lost();
+            }
+        }
+    }
+
+    private IllegalMonitorStateException lost() {
+        return new IllegalMonitorStateException(
+                "the lease of lock " + wanted.name() + " ended while this thread held the lock; another owner"
+                        + " may have acquired the lock in the meantime");
+    }
+
+    private Optional<Hold> hold() {
+        return Optional.ofNullable(holds.get(self())).filter(hold -> (write ? hold.writes : hold.reads) > 0);
+    }
+
+    private Hold own() {
+        return hold().orElseThrow(
+                        () -> new IllegalMonitorStateException("this thread does not hold the lock " + wanted.name()));
+    }
+
+    @Override
+    public Fence fence() {
+        return own().grant.fence();
+    }
+
+    @Override
+    public boolean isHeldByCurrentThread() {
+        return hold().filter(hold -> hold.grant.isHeld()).isPresent();
+    }
+
+    @Override
+    public Condition newCondition() {
+        throw new UnsupportedOperationException(
+                "distributed locks do not support conditions; use a latch or a watch instead");
+    }
+}

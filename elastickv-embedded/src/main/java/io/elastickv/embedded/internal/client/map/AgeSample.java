@@ -1,0 +1,100 @@
+package io.elastickv.embedded.internal.client.map;
+
+import io.elastickv.embedded.internal.client.map.WriteTimeline.Period;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * A random sample of the ages of a map's entries. Eviction uses the sample to estimate how old an entry must be in
+ * order to be evicted. The sample holds at most 16,384 ages, so its memory use does not grow with the map. If the map
+ * has no more entries than that, the sample includes every entry. Not thread-safe.
+ */
+final class AgeSample {
+    static final int CAPACITY = 16_384;
+
+    /** Evenly spread keys deviate from their expected number by less than this fraction. */
+    private static final double MAX_DEVIATION = 0.05;
+
+    /** No slot holds more than this fraction of evenly spread keys. */
+    private static final double MAX_SLOT_SHARE = 0.01;
+
+    /** Identifies when an entry was last written. */
+    record Age(Period period, long version) {}
+
+    /**
+     * An age with its relative position, from 0 (oldest) to 1 (newest), among the sampled writes of the same shard and
+     * time interval.
+     */
+    private record Ranked(Age age, double rank) {}
+
+    private final RandomGenerator random;
+    private final List<Age> sample = new ArrayList<>();
+    private long seen;
+    private int currentSlot = -1;
+    private long seenInCurrentSlot;
+    private long mostInOneSlot;
+
+    AgeSample(RandomGenerator random) {
+        this.random = random;
+    }
+
+    /** Adds an entry by reservoir sampling. The entries of one slot must be added one after another. */
+    void add(int slot, Age age) {
+        seen++;
+        seenInCurrentSlot = slot == currentSlot ? seenInCurrentSlot + 1 : 1;
+        currentSlot = slot;
+        mostInOneSlot = Math.max(mostInOneSlot, seenInCurrentSlot);
+        if (sample.size() < CAPACITY) {
+            sample.add(age);
+            return;
+        }
+        long position = random.nextLong(seen);
+        if (position < CAPACITY) {
+            sample.set((int) position, age);
+        }
+    }
+
+    /**
+     * Returns whether the entries added so far can stand for the whole map. They cannot if hash tags have put many
+     * related keys into one slot, whether or not that slot has been sampled.
+     *
+     * @param expected the number of entries that the sampled slots would hold if all slots held the same number
+     */
+    boolean isSpreadEvenly(double expected) {
+        return Math.abs(seen - expected) <= MAX_DEVIATION * expected && mostInOneSlot <= MAX_SLOT_SHARE * seen;
+    }
+
+    /**
+     * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
+     *
+     * <p>The {@link WriteTimeline} divides time into intervals. Within one interval, the order of writes is known for
+     * each shard, but not across shards. If only some entries of an interval are needed to reach {@code count}, the
+     * predicate takes the same fraction of that interval's entries from each shard, oldest first.
+     */
+    Predicate<Age> oldest(long count, long size) {
+        if (sample.isEmpty()) {
+            return age -> false;
+        }
+        List<Ranked> ranked = new ArrayList<>();
+        for (List<Age> period :
+                sample.stream().collect(Collectors.groupingBy(Age::period)).values()) {
+            period.sort(Comparator.comparingLong(Age::version));
+            for (int i = 0; i < period.size(); i++) {
+                ranked.add(new Ranked(period.get(i), (i + 0.5) / period.size()));
+            }
+        }
+        ranked.sort(Comparator.<Ranked>comparingInt(entry -> entry.age.period.mark())
+                .thenComparingDouble(Ranked::rank));
+        List<Ranked> oldest = ranked.subList(0, (int) Math.ceil((double) count * sample.size() / size));
+        Map<Period, Long> newestVersions = new HashMap<>();
+        oldest.forEach(entry -> newestVersions.put(entry.age.period, entry.age.version));
+        int lastMark = oldest.get(oldest.size() - 1).age.period.mark();
+        return age -> age.period.mark() < lastMark || age.version <= newestVersions.getOrDefault(age.period, 0L);
+    }
+}

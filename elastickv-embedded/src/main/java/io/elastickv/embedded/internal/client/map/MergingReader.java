@@ -1,0 +1,190 @@
+package io.elastickv.embedded.internal.client.map;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.RangeSource;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.RangePage;
+import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a key range of a map in key order, by combining several sorted streams of entries (a k-way merge). Each stream
+ * is called a <em>run</em>. A run covers a range of slots that one shard owned when the run was created.
+ *
+ * <p>If a shard is split during the read, its response covers only the lower slots of the requested range, and the
+ * remaining slots become a new run. If two shards are joined, one shard simply answers for the runs of both.
+ *
+ * <p>Each run buffers one page of entries and requests the next page only when its buffer is empty, so no entry is read
+ * twice. The buffers share a memory budget. If a value is larger than one buffer's share, the page contains only its
+ * key. The reader fetches the value with an extra request when that key is next in order.
+ */
+final class MergingReader implements RangeSource.Reader {
+
+    private static final int BUFFER_BYTES = 4 << 20;
+    private static final int BUFFER_ENTRIES = 32_768;
+    private static final int MIN_RUN_BYTES = 16 << 10;
+    private static final int MIN_RUN_ENTRIES = 16;
+
+    private static final class Run {
+        private SlotRange slots;
+
+        /** The keys that have not been requested yet, or null if the run has no more pages. */
+        private @Nullable KeyInterval rest;
+
+        private final Deque<RangePage.Item> buffer = new ArrayDeque<>();
+        private int lastLimit;
+
+        Run(SlotRange slots, KeyInterval rest) {
+            this.slots = slots;
+            this.rest = rest;
+        }
+    }
+
+    private final KeyInterval keys;
+    private final boolean reverse;
+
+    /** The runs with buffered entries, ordered by their next key. */
+    private final PriorityQueue<Run> buffered;
+
+    /** The runs that need another page before the merge can continue. */
+    private final List<Run> drained = new ArrayList<>();
+
+    private boolean started;
+
+    /** The merged entries that have not been returned yet. They are kept if a request fails. */
+    private final Deque<Map.Entry<Bytes, VersionedValue>> merged = new ArrayDeque<>();
+
+    private long mergedBytes;
+
+    MergingReader(KeyInterval keys, boolean reverse) {
+        this.keys = keys;
+        this.reverse = reverse;
+        this.buffered = new PriorityQueue<>(
+                Comparator.comparing(run -> run.buffer.getFirst().key(), KeyInterval.order(reverse)));
+    }
+
+    @Override
+    public CompletableFuture<RangeSource.Chunk> next(Store store, int wanted) {
+        if (!started) {
+            started = true;
+            store.byOwner(0, KeySlot.COUNT - 1).forEach(slots -> drained.add(new Run(slots, keys)));
+        }
+        while (merged.size() < Math.min(wanted, BUFFER_ENTRIES) && mergedBytes < BUFFER_BYTES && !isExhausted()) {
+            if (!drained.isEmpty()) {
+                return refill(store, wanted - merged.size()).thenCompose(done -> next(store, wanted));
+            }
+            RangePage.Item item = buffered.element().buffer.getFirst();
+            Bytes key = UnsafeBytes.wrap(item.key());
+            StoredValue value = item.value();
+            if (value == null) {
+                return store.async().get(key).thenCompose(found -> {
+                    advance(key, found.orElse(null));
+                    return next(store, wanted);
+                });
+            }
+            advance(key, ApiMapping.toApiValue(value));
+        }
+        return CompletableFuture.completedFuture(takeChunk(wanted));
+    }
+
+    private boolean isExhausted() {
+        return drained.isEmpty() && buffered.isEmpty();
+    }
+
+    /** Moves past the next key. The value is null if the key was deleted before its value could be fetched. */
+    private void advance(Bytes key, @Nullable VersionedValue value) {
+        Run run = buffered.remove();
+        run.buffer.removeFirst();
+        enqueue(run);
+        if (value != null) {
+            merged.add(Map.entry(key, value));
+            mergedBytes += key.length() + value.value().length();
+        }
+    }
+
+    private void enqueue(Run run) {
+        if (!run.buffer.isEmpty()) {
+            buffered.add(run);
+        } else if (run.rest != null) {
+            drained.add(run);
+        }
+    }
+
+    private RangeSource.Chunk takeChunk(int wanted) {
+        List<Map.Entry<Bytes, VersionedValue>> entries = new ArrayList<>();
+        while (entries.size() < wanted && !merged.isEmpty()) {
+            Map.Entry<Bytes, VersionedValue> entry = merged.remove();
+            mergedBytes -= entry.getKey().length() + entry.getValue().value().length();
+            entries.add(entry);
+        }
+        return new RangeSource.Chunk(
+                entries,
+                merged.isEmpty() && isExhausted()
+                        ? null
+                        : UnsafeBytes.array(entries.get(entries.size() - 1).getKey()));
+    }
+
+    /** Requests the next page of all drained runs in parallel. The runs change only after all pages have arrived. */
+    private CompletableFuture<?> refill(Store store, int wanted) {
+        List<Run> runs = List.copyOf(drained);
+        int allRuns = runs.size() + buffered.size();
+        List<RangeQuery.MapPage> queries =
+                runs.stream().map(run -> nextQuery(run, wanted, allRuns)).toList();
+        return Futures.all(queries.stream().map(query -> store.readRange(query, RangePage.class)))
+                .thenAccept(pages -> {
+                    drained.clear();
+                    for (int i = 0; i < runs.size(); i++) {
+                        accept(runs.get(i), queries.get(i), pages.get(i));
+                    }
+                });
+    }
+
+    /**
+     * The first page of a run is a little larger than the run's share of the wanted entries. Later pages grow, because
+     * the shard has to search all slots of the run for each page.
+     */
+    private RangeQuery.MapPage nextQuery(Run run, int wanted, int allRuns) {
+        long share = Math.min(wanted, MIN_RUN_ENTRIES + 5L * wanted / (4L * allRuns));
+        int maxEntries = Math.min(RangeQuery.MapPage.MAX_ENTRIES, Math.max(MIN_RUN_ENTRIES, BUFFER_ENTRIES / allRuns));
+        int limit = (int) Math.min(maxEntries, Math.max(share, 4L * run.lastLimit));
+        return new RangeQuery.MapPage(
+                run.slots.first(),
+                run.slots.last(),
+                KeyRanges.bounds(Objects.requireNonNull(run.rest)),
+                reverse,
+                limit,
+                Math.max(MIN_RUN_BYTES, BUFFER_BYTES / allRuns),
+                true);
+    }
+
+    private void accept(Run run, RangeQuery.MapPage query, RangePage page) {
+        KeyInterval requested = Objects.requireNonNull(run.rest);
+        if (page.lastSlot() < query.lastSlot()) {
+            run.slots = new SlotRange(query.slot(), page.lastSlot());
+            drained.add(new Run(new SlotRange(page.lastSlot() + 1, query.lastSlot()), requested));
+        }
+        byte[] resumeKey = page.resumeKey();
+        run.rest = resumeKey == null ? null : requested.beyond(resumeKey, reverse);
+        run.lastLimit = query.limit();
+        run.buffer.addAll(page.items());
+        enqueue(run);
+    }
+}

@@ -1,0 +1,190 @@
+package io.elastickv.embedded.internal.client.watch;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.servicestate.Feeds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the shards for the changes of all watches of a node. Subscribers that watch the same keys and have read up to
+ * the same change share one query. Thread-safe.
+ */
+public final class ChangePolls {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangePolls.class);
+
+    static final long RETRY_NANOS = 100_000_000L;
+
+    /**
+     * The timeout of a poll. A shard delays its response for up to a second while it waits for changes, so polls cannot
+     * use the application's request timeout, which may be shorter.
+     */
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * The callbacks of a subscriber that waits for a poll. The subscriber is notified once, when there are new changes,
+     * when its cursor is too old, or when the node shuts down.
+     */
+    record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
+
+    private record Place(UUID watch, List<CursorRange> ranges) {}
+
+    private final Store store;
+    private final Executor listeners;
+    private final Supplier<String> clusterId;
+    private final Map<Place, List<Receiver>> polls = new HashMap<>();
+
+    /**
+     * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
+     * tell any watch their current position in the change history.
+     */
+    private volatile boolean waitTimedOut;
+
+    /** @param listeners the executor that calls the subscribers */
+    public ChangePolls(Store store, Executor listeners, Supplier<String> clusterId) {
+        this.listeners = listeners;
+        this.store = store.withTimeout(POLL_TIMEOUT);
+        this.clusterId = clusterId;
+    }
+
+    Executor listeners() {
+        return listeners;
+    }
+
+    Store store() {
+        return store;
+    }
+
+    /** Returns the cluster ID, which is empty until the node has joined its cluster. */
+    String clusterId() {
+        return clusterId.get();
+    }
+
+    private static SlotRange slotsOf(KeySelector keys) {
+        int first = keys.exact() ? KeySlot.of(keys.bytes()) : 0;
+        return new SlotRange(first, keys.exact() ? first : KeySlot.COUNT - 1);
+    }
+
+    /** Returns whether this node knows a leader for each shard that can contain the keys. */
+    boolean isServing(KeySelector keys) {
+        return store.knowsLeadersOf(slotsOf(keys));
+    }
+
+    boolean hasWaitTimedOut() {
+        return waitTimedOut;
+    }
+
+    void noteWaitTimedOut() {
+        waitTimedOut = true;
+    }
+
+    /**
+     * Returns a cursor that points just after the latest changes of {@code keys}. A shard that does not record the
+     * changes of these keys yet is first told to do so.
+     */
+    CompletableFuture<Cursor> now(Store by, KeySelector keys) {
+        SlotRange watched = slotsOf(keys);
+        return Futures.all(by.byOwner(watched.first(), watched.last()).stream()
+                        .map(slots -> heads(by, keys, slots.first(), slots.last(), new ArrayList<>())))
+                .thenApply(all -> {
+                    waitTimedOut = false;
+                    return new Cursor(
+                            clusterId(),
+                            Feeds.idOf(keys).getMostSignificantBits(),
+                            all.stream().flatMap(List::stream).toList());
+                });
+    }
+
+    private static CompletableFuture<List<CursorRange>> heads(
+            Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
+        return ask(
+                        by,
+                        new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW)), false),
+                        by.deadlineNanos())
+                .thenCompose(answer -> {
+                    answer.parts().forEach(part -> found.add(part.next()));
+                    int reached = found.get(found.size() - 1).last();
+                    return reached < last
+                            ? heads(by, keys, reached + 1, last, found)
+                            : CompletableFuture.completedFuture(found);
+                });
+    }
+
+    private static CompletableFuture<Changes> ask(Store by, SlotQuery.Changes query, long deadlineNanos) {
+        return by.until(deadlineNanos)
+                .read(query, Changes.class)
+                .thenCompose(answer -> answer.status() != Changes.Status.UNWATCHED
+                        ? CompletableFuture.completedFuture(answer)
+                        : by.until(deadlineNanos)
+                                .write(new WatchCommand(query.slot(), query.keys()))
+                                .thenCompose(done -> ask(by, query, deadlineNanos)));
+    }
+
+    void poll(UUID watch, SlotQuery.Changes query, Receiver receiver) {
+        Place place = new Place(watch, query.ranges());
+        boolean first;
+        synchronized (this) {
+            first = !polls.containsKey(place);
+            polls.computeIfAbsent(place, any -> new ArrayList<>()).add(receiver);
+        }
+        if (first) {
+            run(place, query);
+        }
+    }
+
+    private void run(Place place, SlotQuery.Changes query) {
+        if (!isWanted(place)) {
+            return;
+        }
+        Futures.consume(
+                ask(store, query, store.deadlineNanos()),
+                answer -> {
+                    if (answer.status() == Changes.Status.NOTHING_NEW) {
+                        run(place, query);
+                    } else {
+                        take(place).forEach(receiver -> receiver.answer.accept(answer));
+                    }
+                },
+                failure -> {
+                    LOG.debug("the changes of slot {} could not be read; retrying", query.slot(), failure);
+                    if (store.hasEnded()) {
+                        take(place).forEach(receiver -> receiver.end.accept(failure));
+                    } else {
+                        store.after(RETRY_NANOS, () -> run(place, query));
+                    }
+                });
+    }
+
+    private synchronized boolean isWanted(Place place) {
+        List<Receiver> receivers = take(place);
+        receivers.removeIf(receiver -> !receiver.wanted.getAsBoolean());
+        if (!receivers.isEmpty()) {
+            polls.put(place, receivers);
+        }
+        return !receivers.isEmpty();
+    }
+
+    private synchronized List<Receiver> take(Place place) {
+        return Objects.requireNonNull(polls.remove(place));
+    }
+}

@@ -1,0 +1,263 @@
+package io.elastickv.embedded.internal.client.watch;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
+import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.servicestate.Feeds;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches the changes for one subscriber, with one long poll for each shard. All methods run as tasks of the
+ * subscriber's {@link Delivery}.
+ */
+final class ChangeStream<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
+
+    /**
+     * The time after which a watch cancels its long polls (requests that wait for changes) and starts one new poll for
+     * each current shard. When a shard splits, its poll is replaced by two polls, but when shards merge, their polls
+     * stay separate. Without this periodic restart, the number of polls would only grow.
+     */
+    private static final long REGROUP_NANOS = 600_000_000_000L;
+
+    /**
+     * The number of times that a watch's long polls (requests that wait for changes) may be divided before they are all
+     * replaced by one poll per shard, without waiting for {@link #REGROUP_NANOS}. A poll is divided in two when some of
+     * the slots that it covers move to another shard. A shard merge moves slots in many steps, so it divides polls many
+     * times.
+     */
+    private static final int REGROUP_DIVISIONS = 8;
+
+    private final ChangePolls polls;
+    private final KeySelector keys;
+    private final UUID watch;
+    private final Decoder<K, V> decoder;
+    private final Delivery<Change<K, V>> delivery;
+
+    /** The position after the last delivered change. */
+    private Cursor cursor;
+
+    /**
+     * The progress of sending all current entries to the subscriber after a reset. Null except between the RESET and
+     * SYNCED events.
+     */
+    private @Nullable StateProgress state;
+
+    /**
+     * Identifies the current set of requests. Assigning a new object to this field makes the stream ignore the
+     * responses to all earlier requests.
+     */
+    private volatile Object generation = new Object();
+
+    private long generationNanos;
+    private int divisions;
+
+    ChangeStream(
+            ChangePolls polls,
+            KeySelector keys,
+            Decoder<K, V> decoder,
+            Delivery<Change<K, V>> delivery,
+            Cursor cursor) {
+        this.polls = polls;
+        this.keys = keys;
+        this.watch = Feeds.idOf(keys);
+        this.decoder = decoder;
+        this.delivery = delivery;
+        this.cursor = cursor;
+    }
+
+    void follow() {
+        if (cursor.ranges().isEmpty() || isOfAnotherCluster()) {
+            reset();
+        } else {
+            newGeneration();
+            pollEachShard(0, KeySlot.COUNT - 1);
+        }
+    }
+
+    private boolean isOfAnotherCluster() {
+        String here = polls.clusterId();
+        return !here.isEmpty() && !here.equals(cursor.clusterId());
+    }
+
+    private void newGeneration() {
+        generation = new Object();
+        generationNanos = System.nanoTime();
+        divisions = 0;
+        delivery.dropBacklog();
+    }
+
+    /** Polls the shards in parallel, so that an unresponsive shard does not delay the others. */
+    private void pollEachShard(int from, int to) {
+        List<CursorRange> watched = cursor.ranges();
+        int first = Math.max(from, watched.get(0).first());
+        int last = Math.min(to, watched.get(watched.size() - 1).last());
+        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last(), false));
+    }
+
+    private void poll(int first, int last, boolean large) {
+        Object requested = generation;
+        long requestedNanos = System.nanoTime();
+        BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
+        Consumer<Changes> take = answer -> submit(requested, () -> take(answer, first, last, requestedNanos));
+        polls.poll(
+                watch,
+                new SlotQuery.Changes(keys, cursor.within(first, last), large),
+                new ChangePolls.Receiver(wanted, take, this::end));
+    }
+
+    private void end(Throwable failure) {
+        delivery.submit(() -> delivery.fail(failure));
+    }
+
+    private void take(Changes answer, int first, int last, long requestedNanos) {
+        if (answer.status() == Changes.Status.TOO_OLD || isOfAnotherCluster()) {
+            reset();
+            return;
+        }
+        if (state == null && (divisions >= REGROUP_DIVISIONS || System.nanoTime() - generationNanos > REGROUP_NANOS)) {
+            follow();
+            return;
+        }
+        int reached = answer.parts().get(answer.parts().size() - 1).next().last();
+        if (reached < last) {
+            divisions++;
+            pollEachShard(reached + 1, last);
+        }
+        long arrivedNanos = System.nanoTime();
+        for (Changes.Part part : answer.parts()) {
+            delivery.add(part.changes(), change -> event(change, part.next()), () -> {
+                cursor = cursor.with(part.next());
+                if (part.next().last() == reached) {
+                    // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
+                    // is the bottleneck, so request a large response next. For a slower subscriber, a large response
+                    // would only occupy memory.
+                    poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
+                }
+                markIfSynced();
+            });
+        }
+    }
+
+    private Change<K, V> event(KeyChange change, CursorRange slots) {
+        cursor = cursor.with(new CursorRange(slots.first(), slots.last(), change.position()));
+        Bytes key = UnsafeBytes.wrap(change.key());
+        long version = change.position().version();
+        if (state != null) {
+            state.changeDelivered(key);
+        }
+        return switch (change.kind()) {
+            case PUT -> put(key, UnsafeBytes.wrap(change.value()), version);
+            case DELETE -> new Change<>(Change.Kind.DELETE, decoder.key(key), null, version, shownCursor());
+            case EXPIRE -> new Change<>(Change.Kind.EXPIRE, decoder.key(key), null, version, shownCursor());
+        };
+    }
+
+    private Change<K, V> put(Bytes key, Bytes value, long version) {
+        return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, shownCursor());
+    }
+
+    /**
+     * Returns the cursor to attach to an event, from which a subscriber can resume the watch. During a reset, the
+     * subscriber discards its data (the RESET event) and receives all current entries again (until the SYNCED event).
+     * Its data is incomplete in between, so this method then returns an empty cursor. Resuming from an empty cursor
+     * starts another reset.
+     */
+    private Cursor shownCursor() {
+        return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
+    }
+
+    private void mark(Change.Kind kind, Runnable then) {
+        delivery.add(List.of(kind), same -> new Change<>(kind, null, null, 0, shownCursor()), then);
+    }
+
+    private void reset() {
+        newGeneration();
+        StateProgress progress = new StateProgress();
+        state = progress;
+        mark(
+                Change.Kind.RESET,
+                () -> retry(this::now, start -> {
+                    cursor = start;
+                    sendState(progress, decoder.wantsState() ? EntryPage.of(keys) : null);
+                }));
+    }
+
+    private CompletableFuture<Cursor> now() {
+        return polls.now(polls.store(), keys);
+    }
+
+    private void sendState(StateProgress progress, EntryPage.@Nullable Source source) {
+        if (source == null) {
+            pollEachShard(progress.endStep(KeySlot.COUNT), KeySlot.COUNT - 1);
+            markIfSynced();
+        } else if (progress.isStepDue(source.slot())) {
+            pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
+            retry(this::now, later -> {
+                // "later" is the current position in the stream of changes. For slots whose entries the subscriber has
+                // not received yet, move the cursor forward to that position. The subscriber misses nothing, because
+                // the entries are read afterwards and include the skipped changes.
+                //
+                // Leave out the slots just after the one that is being read. For those, a node of the previous release
+                // may reuse a list of keys that it made before "later", which would lack the keys created since.
+                int first = EntryPage.nextRelistableSlot(source.slot());
+                later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
+                sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);
+            });
+        } else {
+            retry(
+                    () -> source.read(polls.store()),
+                    page -> delivery.add(
+                            progress.select(page, cursor),
+                            entry -> put(
+                                    entry.getKey(),
+                                    entry.getValue().value(),
+                                    entry.getValue().version()),
+                            () -> sendState(progress, page.next())));
+        }
+    }
+
+    private void markIfSynced() {
+        if (state != null && state.isComplete()) {
+            state = null;
+            newGeneration();
+            mark(Change.Kind.SYNCED, this::follow);
+        }
+    }
+
+    /** Repeats a request until it succeeds or its {@link #generation} is replaced. */
+    private <T> void retry(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
+        Object requested = generation;
+        Futures.consume(call.get(), result -> submit(requested, () -> then.accept(result)), failure -> {
+            LOG.debug("the state of a watch could not be read; retrying", failure);
+            if (polls.store().hasEnded()) {
+                end(failure);
+            } else {
+                polls.store().after(ChangePolls.RETRY_NANOS, () -> submit(requested, () -> retry(call, then)));
+            }
+        });
+    }
+
+    private void submit(Object requested, Runnable task) {
+        delivery.submit(() -> {
+            if (generation.equals(requested)) {
+                task.run();
+            }
+        });
+    }
+}

@@ -1,0 +1,36 @@
+package io.elastickv.embedded.internal.client.watch;
+
+import io.elastickv.api.Bytes;
+
+/** Converts the store's keys and values to the objects that subscribers receive. */
+public interface Decoder<K, V> {
+    /** Returns keys and values unchanged. */
+    Decoder<Bytes, Bytes> RAW = new Raw(true);
+
+    /**
+     * Returns keys and values unchanged, like {@link #RAW}. The two differ after a reset, the event that tells a
+     * subscriber to discard its copy of the data: {@code RAW} then delivers all current entries, and this decoder
+     * delivers none. Caches use this decoder, because they only evict the keys that changed and need no values.
+     */
+    Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
+
+    /** A decoder that returns the stored bytes. */
+    record Raw(boolean wantsState) implements Decoder<Bytes, Bytes> {
+        @Override
+        public Bytes key(Bytes storeKey) {
+            return storeKey;
+        }
+
+        @Override
+        public Bytes value(Bytes storeKey, Bytes value) {
+            return value;
+        }
+    }
+
+    K key(Bytes storeKey);
+
+    V value(Bytes storeKey, Bytes value);
+
+    /** Returns whether the subscriber receives all current entries after a reset. */
+    boolean wantsState();
+}

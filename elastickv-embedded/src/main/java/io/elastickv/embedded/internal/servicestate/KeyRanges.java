@@ -1,0 +1,28 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.command.KeyBounds;
+import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+
+/** Converts between the key ranges in commands and queries and the key intervals of the store. */
+public final class KeyRanges {
+
+    private KeyRanges() {}
+
+    public static KeyBounds bounds(KeyInterval keys) {
+        return new KeyBounds(keys.from(), keys.to());
+    }
+
+    /** Returns the keys that a request may access. The result is empty if the bounds include system keys. */
+    public static KeyInterval accessible(KeyBounds bounds) {
+        KeyInterval keys = new KeyInterval(bounds.from(), bounds.to());
+        return keys.overlaps(ReservedKeys.SYSTEM_KEYS) ? keys.before(keys.from()) : keys;
+    }
+
+    /** Returns the keys that a watch selects. */
+    static KeyInterval selected(KeySelector selector) {
+        byte[] bytes = selector.bytes();
+        return selector.exact() ? KeyInterval.ALL.atLeast(bytes).atMost(bytes) : KeyInterval.withPrefix(bytes);
+    }
+}

@@ -1,0 +1,43 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Values by prefix. Finding those of a key takes a few searches, however many there are. */
+final class PrefixIndex<T> {
+    private final TreeMap<byte[], T> sorted = new TreeMap<>(Arrays::compareUnsigned);
+
+    void put(byte[] prefix, T value) {
+        sorted.put(prefix, value);
+    }
+
+    @Nullable
+    T get(byte[] prefix) {
+        return sorted.get(prefix);
+    }
+
+    /** A view, from which one may remove. */
+    Collection<T> values() {
+        return sorted.values();
+    }
+
+    /** Those of all prefixes that {@code key} begins with, the longest first. */
+    void forEachOf(byte[] key, Consumer<T> action) {
+        Map.Entry<byte[], T> candidate = sorted.floorEntry(key);
+        while (candidate != null) {
+            byte[] prefix = candidate.getKey();
+            int common = Arrays.mismatch(prefix, key);
+            if (common < 0 || common == prefix.length) {
+                action.accept(candidate.getValue());
+                candidate = sorted.lowerEntry(prefix);
+            } else {
+                // A longer prefix of the key would have sorted behind the candidate.
+                candidate = sorted.floorEntry(Arrays.copyOf(key, common));
+            }
+        }
+    }
+}

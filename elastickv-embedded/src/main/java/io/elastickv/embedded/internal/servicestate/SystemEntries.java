@@ -1,0 +1,112 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.MergeChunk;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The system entries of a run of slots, and the command that is being applied to them. */
+public final class SystemEntries {
+
+    final int firstSlot;
+    final int lastSlot;
+    private final ShardStore store;
+    private long version;
+    private long nowMillis;
+
+    public SystemEntries(ShardStore store, int firstSlot, int lastSlot) {
+        this.store = store;
+        this.firstSlot = firstSlot;
+        this.lastSlot = lastSlot;
+    }
+
+    /** Before each command. */
+    public void begin(long commandVersion, long logMillis) {
+        version = commandVersion;
+        nowMillis = logMillis;
+    }
+
+    public long version() {
+        return version;
+    }
+
+    public long now() {
+        return nowMillis;
+    }
+
+    /** Whether or not it has expired; null if there is none. */
+    <T> @Nullable T find(byte[] key, Function<ByteReader, T> fields) {
+        StoredValue entry = store.get(KeySlot.of(key), key);
+        return entry == null ? null : decode(entry.value(), fields);
+    }
+
+    <T> T get(byte[] key, Function<ByteReader, T> fields) {
+        return Objects.requireNonNull(find(key, fields), "an indexed entry is missing");
+    }
+
+    /** Reads the value of a system entry, which begins with its format. */
+    public static <T> T decode(byte[] value, Function<ByteReader, T> fields) {
+        return ByteReader.decode("a system entry", value, in -> fields.apply(in.expectVersion(1)));
+    }
+
+    void put(byte[] key, Writable fields, long expiresAtMillis) {
+        write(key, new StoredValue(ByteWriter.encode(out -> out.putByte(1).put(fields)), version, expiresAtMillis));
+    }
+
+    private void write(byte[] key, StoredValue entry) {
+        int slot = KeySlot.of(key);
+        store.beginWrite(slot);
+        store.put(slot, key, entry.value(), entry.version(), entry.expiresAtMillis());
+        store.endWrite(slot);
+    }
+
+    void remove(byte[] key) {
+        int slot = KeySlot.of(key);
+        store.beginWrite(slot);
+        store.remove(slot, key);
+        store.endWrite(slot);
+    }
+
+    /** In the order of their slots. */
+    List<byte[]> keys(byte... kinds) {
+        List<byte[]> keys = new ArrayList<>();
+        for (byte kind : kinds) {
+            keys.addAll(keysFrom(firstSlot, kind));
+        }
+        return keys;
+    }
+
+    List<byte[]> keysFrom(int slot, byte kind) {
+        if (slot > lastSlot) {
+            return List.of();
+        }
+        // An application's key may have the same prefix. Only a system key also has a valid checksum.
+        return store.keys(slot, lastSlot, ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE).stream()
+                .filter(ReservedKeys::isSystem)
+                .toList();
+    }
+
+    /** Removes the callers' entries. There is neither an intent nor history then. */
+    public void clearOthers() {
+        List<MergeChunk.Entry> kept = keys(
+                        ReservedKeys.FEED,
+                        ReservedKeys.HISTORY_LIMITS,
+                        ReservedKeys.QUEUE,
+                        ReservedKeys.COMMIT,
+                        ReservedKeys.ABORT)
+                .stream()
+                .map(key -> new MergeChunk.Entry(key, Objects.requireNonNull(store.get(KeySlot.of(key), key))))
+                .toList();
+        store.clear();
+        kept.forEach(entry -> write(entry.key(), entry.value()));
+    }
+}
