@@ -97,7 +97,7 @@ final class ChangeStream<K, V> {
 
     private void newGeneration() {
         generation = new Object();
-        generationNanos = System.nanoTime();
+        generationNanos = polls.store().nanoTime();
         divisions = 0;
         delivery.dropBacklog();
     }
@@ -112,7 +112,7 @@ final class ChangeStream<K, V> {
 
     private void poll(int first, int last, boolean large) {
         Object requested = generation;
-        long requestedNanos = System.nanoTime();
+        long requestedNanos = polls.store().nanoTime();
         BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
         Consumer<Changes> take = answer -> submit(requested, () -> take(answer, first, last, requestedNanos));
         polls.poll(
@@ -130,7 +130,8 @@ final class ChangeStream<K, V> {
             reset();
             return;
         }
-        if (state == null && (divisions >= REGROUP_DIVISIONS || System.nanoTime() - generationNanos > REGROUP_NANOS)) {
+        if (state == null
+                && (divisions >= REGROUP_DIVISIONS || polls.store().nanoTime() - generationNanos > REGROUP_NANOS)) {
             follow();
             return;
         }
@@ -139,7 +140,7 @@ final class ChangeStream<K, V> {
             divisions++;
             pollEachShard(reached + 1, last);
         }
-        long arrivedNanos = System.nanoTime();
+        long arrivedNanos = polls.store().nanoTime();
         for (Changes.Part part : answer.parts()) {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
@@ -147,7 +148,7 @@ final class ChangeStream<K, V> {
                     // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
                     // is the bottleneck, so request a large response next. For a slower subscriber, a large response
                     // would only occupy memory.
-                    poll(first, reached, System.nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
+                    poll(first, reached, polls.store().nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
                 }
                 markIfSynced();
             });
@@ -217,7 +218,12 @@ final class ChangeStream<K, V> {
                 // may reuse a list of keys that it made before "later", which would lack the keys created since.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
-                sendState(progress, first < KeySlot.COUNT ? source.relistedFrom(first) : source);
+                sendState(
+                        progress,
+                        first < KeySlot.COUNT
+                                ? source.relistedFrom(
+                                        first, polls.store().scheduler().random())
+                                : source);
             });
         } else {
             retry(

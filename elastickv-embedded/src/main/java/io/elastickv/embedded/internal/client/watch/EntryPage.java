@@ -17,8 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,8 +53,9 @@ public record EntryPage(
          * that were created in those slots between the earlier scan and this call.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
+         * @param random chooses the ID of the new scan
          */
-        default Source relistedFrom(int firstSlot) {
+        default Source relistedFrom(int firstSlot, RandomGenerator random) {
             return this;
         }
     }
@@ -107,11 +108,11 @@ public record EntryPage(
         }
 
         @Override
-        public Source relistedFrom(int firstSlot) {
+        public Source relistedFrom(int firstSlot, RandomGenerator random) {
             if (then != null && then.slot() < firstSlot) {
                 return this;
             }
-            int scanId = ThreadLocalRandom.current().nextInt(1, ScanPosition.MAX_SCAN_ID + 1);
+            int scanId = random.nextInt(1, ScanPosition.MAX_SCAN_ID + 1);
             return new Listed(
                     selector,
                     keys.stream().filter(key -> KeySlot.of(key) < firstSlot).toList(),
