@@ -60,9 +60,8 @@ final class BackupContents {
             }
         });
         for (Intent intent : intents) {
-            if (committed.contains(intent.prepared().id())) {
-                intent.prepared()
-                        .batch()
+            if (committed.contains(intent.id())) {
+                intent.batch()
                         .steps()
                         .forEach(
                                 step -> unfinished.put(UnsafeBytes.wrap(step.key()), new Write(step, intent.millis())));

@@ -3,11 +3,41 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** The steps of a two-phase commit (ADR 0031). */
+/**
+ * The steps of a two-phase commit (ADR 0031).
+ *
+ * <p>{@link Prepare}, {@link Commit}, {@link Finish} and {@link Forget} address one slot each, and are sent only while
+ * cluster version 2 is active. Version 3 replaces them with commands that address several slots of a shard.
+ */
 public sealed interface TransactionCommand extends Command.OnSlot {
+    /** Returns the transaction that the command belongs to, or null if the command is about several transactions. */
+    @Nullable
     TransactionId id();
+
+    /** The requirements and steps of a transaction in one slot. */
+    record Part(int slot, Command.AtomicBatch batch) implements Writable {
+        @Override
+        public void writeTo(ByteWriter out) {
+            batch.writeBody(out.putVarint(slot));
+        }
+
+        static List<Part> readAll(ByteReader in) {
+            return in.getList(in.getCount(3), () -> new Part(Fields.slot(in), Command.AtomicBatch.read(in)));
+        }
+    }
+
+    /**
+     * A command for several slots of one shard, which is routed by its first slot. If the shard owns the first slot but
+     * not all the others, nothing is changed and the result is {@link TransactionResult.Regroup}.
+     */
+    sealed interface OnSlots extends TransactionCommand {
+        /** Returns the slots, of which there is at least one. */
+        List<Integer> slots();
+    }
 
     /**
      * Prepares one slot's part of a transaction, which is given as a batch of conditions and steps. Checks the
@@ -51,15 +81,11 @@ public sealed interface TransactionCommand extends Command.OnSlot {
 
         @Override
         public void writeBody(ByteWriter out) {
-            batch.writeBody(
-                    out.put(id).putVarint(preparedSlots.size()).putEach(preparedSlots, slot -> out.putVarint(slot)));
+            batch.writeBody(putSlots(out.put(id), preparedSlots));
         }
 
         static Commit read(ByteReader in) {
-            return new Commit(
-                    TransactionId.read(in),
-                    in.getList(in.getCount(1), () -> Fields.slot(in)),
-                    Command.AtomicBatch.read(in));
+            return new Commit(TransactionId.read(in), readSlots(in), Command.AtomicBatch.read(in));
         }
     }
 
@@ -122,6 +148,139 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
     }
 
+    /**
+     * Prepares several slots, either all of them or none. Stores one intent for each slot. The result is a
+     * {@link CommandResult.BatchDone} without results for the steps, or {@link CommandResult.Blocked}.
+     */
+    record PrepareSlots(TransactionId id, List<Part> parts) implements OnSlots {
+        public PrepareSlots {
+            checkNotEmpty(parts);
+        }
+
+        @Override
+        public int slot() {
+            return parts.get(0).slot();
+        }
+
+        @Override
+        public List<Integer> slots() {
+            return parts.stream().map(Part::slot).toList();
+        }
+
+        @Override
+        public int type() {
+            return 54;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(id).putVarint(parts.size()).putEach(parts, out::put);
+        }
+    }
+
+    /**
+     * Commits a transaction in the shard of its primary slot. Applies all parts if all their requirements are met, and
+     * none otherwise. The result is the result of the first part, {@link CommandResult.Blocked}, or
+     * {@link TransactionResult.Decided} if the transaction was aborted or has passed its deadline.
+     *
+     * @param preparedSlots the slots that have intents; if there are none, no commit record is stored
+     * @param parts the parts that were not prepared, beginning with the part of the primary slot
+     */
+    record CommitSlots(TransactionId id, List<Integer> preparedSlots, List<Part> parts) implements OnSlots {
+        public CommitSlots {
+            if (parts.isEmpty() || parts.get(0).slot() != id.primarySlot()) {
+                throw new IllegalArgumentException("a commit must begin with the part of its primary slot");
+            }
+        }
+
+        @Override
+        public int slot() {
+            return id.primarySlot();
+        }
+
+        @Override
+        public List<Integer> slots() {
+            return parts.stream().map(Part::slot).toList();
+        }
+
+        @Override
+        public int type() {
+            return 55;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            putSlots(out.put(id), preparedSlots).putVarint(parts.size()).putEach(parts, out::put);
+        }
+    }
+
+    /** Like {@link Finish}, but for several slots. */
+    record FinishSlots(TransactionId id, List<Integer> slots, boolean commit) implements OnSlots {
+        public FinishSlots {
+            checkNotEmpty(slots);
+        }
+
+        @Override
+        public int slot() {
+            return slots.get(0);
+        }
+
+        @Override
+        public int type() {
+            return 56;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            putSlots(out.put(id), slots).putBoolean(commit);
+        }
+    }
+
+    /**
+     * Reports the progress of a node's transactions to the shard that owns {@code slot}. The shard ignores transactions
+     * that it does not know. The result is {@link CommandResult.Done}.
+     *
+     * @param running the transactions whose coordinator is still working, so that the resolver leaves them alone
+     * @param finished the transactions that all slots have applied, whose commit records can be deleted
+     */
+    record Heartbeat(int slot, List<TransactionId> running, List<TransactionId> finished)
+            implements TransactionCommand {
+        @Override
+        public @Nullable TransactionId id() {
+            return null;
+        }
+
+        @Override
+        public int type() {
+            return 57;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(slot);
+            out.putVarint(running.size()).putEach(running, out::put);
+            out.putVarint(finished.size()).putEach(finished, out::put);
+        }
+    }
+
+    private static void checkNotEmpty(List<?> slots) {
+        if (slots.isEmpty()) {
+            throw new IllegalArgumentException("a transaction command must name at least one slot");
+        }
+    }
+
+    private static ByteWriter putSlots(ByteWriter out, List<Integer> slots) {
+        return out.putVarint(slots.size()).putEach(slots, slot -> out.putVarint(slot));
+    }
+
+    private static List<Integer> readSlots(ByteReader in) {
+        return in.getList(in.getCount(1), () -> Fields.slot(in));
+    }
+
+    private static List<TransactionId> readIds(ByteReader in) {
+        return in.getList(in.getCount(TransactionId.MIN_ENCODED_BYTES), () -> TransactionId.read(in));
+    }
+
     /** Reads the fields of the command with the given type code. */
     static TransactionCommand read(int type, ByteReader in) {
         return switch (type) {
@@ -130,6 +289,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
             case 42 -> new Resolve(TransactionId.read(in), in.getBoolean());
             case 43 -> new Finish(TransactionId.read(in), Fields.slot(in), in.getBoolean());
             case 44 -> new Forget(TransactionId.read(in));
+            case 54 -> new PrepareSlots(TransactionId.read(in), Part.readAll(in));
+            case 55 -> new CommitSlots(TransactionId.read(in), readSlots(in), Part.readAll(in));
+            case 56 -> new FinishSlots(TransactionId.read(in), readSlots(in), in.getBoolean());
+            case 57 -> new Heartbeat(Fields.slot(in), readIds(in), readIds(in));
             default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }

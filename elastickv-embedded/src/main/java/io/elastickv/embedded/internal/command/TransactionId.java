@@ -20,6 +20,8 @@ public record TransactionId(long beganMillis, long random, int primarySlot, long
      */
     public static final int PART_BITS = 12;
 
+    static final int MIN_ENCODED_BYTES = 3 * Long.BYTES + 1;
+
     public boolean isOfSameAttempt(TransactionId other) {
         return beganMillis == other.beganMillis && random >> PART_BITS == other.random >> PART_BITS;
     }

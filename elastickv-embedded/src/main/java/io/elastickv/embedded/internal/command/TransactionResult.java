@@ -25,10 +25,31 @@ public sealed interface TransactionResult extends CommandResult.OfService {
         }
     }
 
+    /**
+     * The shard does not own all slots of the command, and nothing was changed. The caller sends separate commands for
+     * the slots inside and outside the given range, which the shard owns and which contains the command's first slot.
+     */
+    record Regroup(int firstSlot, int lastSlot) implements TransactionResult {
+        public boolean contains(int slot) {
+            return firstSlot <= slot && slot <= lastSlot;
+        }
+
+        @Override
+        public int type() {
+            return 48;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(firstSlot).putVarint(lastSlot);
+        }
+    }
+
     /** Reads the fields of the result with the given type code. */
     static TransactionResult read(int type, ByteReader in) {
         return switch (type) {
             case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
+            case 48 -> new Regroup(Fields.slot(in), Fields.slot(in));
             default -> throw new MalformedMessageException("unknown result type " + type);
         };
     }

@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that have said that their memory is full. A replica cannot refuse what is committed, so writes to their
- * shards are refused where they begin, unless they only delete. Thread-safe.
+ * The nodes that have reported that their memory is full. A replica cannot refuse a committed entry, so the calling
+ * node refuses writes to the shards of full nodes, unless the writes only delete. Thread-safe.
  */
 public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -44,7 +44,7 @@ public final class FullNodes {
         return full.contains(node);
     }
 
-    /** Null if the command may go to the shard. */
+    /** Returns the reason for refusing the command, or null if the command may be sent to the shard. */
     @Nullable
     OverloadedException refusal(ShardRoute shard, Command command) {
         if (lacksDescriptors.getAsBoolean() && stores(command)) {
@@ -65,6 +65,12 @@ public final class FullNodes {
     }
 
     private static boolean stores(Object command) {
+        if (command instanceof TransactionCommand.PrepareSlots prepare) {
+            return prepare.parts().stream().anyMatch(part -> stores(part.batch()));
+        }
+        if (command instanceof TransactionCommand.CommitSlots commit) {
+            return commit.parts().stream().anyMatch(part -> stores(part.batch()));
+        }
         if (command instanceof TransactionCommand.Prepare prepare) {
             return stores(prepare.batch());
         }

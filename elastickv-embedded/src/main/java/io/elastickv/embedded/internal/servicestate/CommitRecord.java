@@ -7,7 +7,12 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.TransactionId;
 import java.util.List;
 
-/** A transaction has committed, and these slots may not know it yet. */
+/**
+ * The record that a transaction has committed.
+ *
+ * @param slots the prepared slots, which may not have applied their writes yet
+ * @param millis the log time of the commit
+ */
 public record CommitRecord(TransactionId id, List<Integer> slots, long millis) implements Writable {
 
     @Override

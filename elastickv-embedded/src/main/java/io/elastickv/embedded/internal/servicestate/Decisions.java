@@ -4,20 +4,24 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import java.util.HashMap;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What has become of the transactions whose primary slot is in this shard. */
+/** The outcomes of the transactions whose primary slot is in this shard. Must be used on the apply thread. */
 public final class Decisions {
+    /** A committed transaction whose prepared slots may not have applied their writes yet. */
+    public record Unfinished(CommitRecord commit, Liveness liveness) {}
+
     private final SystemEntries entries;
-    private final Map<TransactionId, CommitRecord> commits = new HashMap<>();
+    private final Map<TransactionId, Unfinished> commits = new LinkedHashMap<>();
 
     public Decisions(SystemEntries entries) {
         this.entries = entries;
         for (byte[] key : entries.keys(ReservedKeys.COMMIT)) {
             CommitRecord commit = entries.get(key, CommitRecord::read);
-            commits.put(commit.id(), commit);
+            commits.put(commit.id(), new Unfinished(commit, new Liveness(commit.millis())));
         }
     }
 
@@ -25,7 +29,11 @@ public final class Decisions {
         return ReservedKeys.system(kind, id.primarySlot(), ByteWriter.encode(id));
     }
 
-    /** A commit that was forgotten looks like none; by then nothing is left that could be undone. */
+    /**
+     * Returns the outcome of a transaction, after aborting the transaction if it is undecided and {@code abort} is
+     * true. A transaction whose commit record was deleted counts as undecided. That is harmless, because the record is
+     * deleted only when no intent is left that an abort could discard.
+     */
     public TransactionResult.Decided resolve(TransactionId id, boolean abort) {
         boolean committed = commits.containsKey(id);
         boolean aborted = !committed
@@ -41,7 +49,7 @@ public final class Decisions {
     public void commit(TransactionId id, List<Integer> slots) {
         CommitRecord commit = new CommitRecord(id, slots, entries.now());
         entries.put(keyOf(ReservedKeys.COMMIT, id), commit, 0);
-        commits.put(id, commit);
+        commits.put(id, new Unfinished(commit, new Liveness(commit.millis())));
     }
 
     public void forget(TransactionId id) {
@@ -50,10 +58,16 @@ public final class Decisions {
         }
     }
 
-    /** The commits that their clients should have finished by now. */
-    public List<CommitRecord> overdue(long nowMillis) {
-        return commits.values().stream()
-                .filter(commit -> nowMillis - commit.millis() > Intent.PATIENCE_MILLIS)
-                .toList();
+    /** Records a heartbeat, unless the transaction has no commit record in this shard. */
+    public void heartbeat(TransactionId id) {
+        Unfinished unfinished = commits.get(id);
+        if (unfinished != null) {
+            unfinished.liveness.heardAt(entries.now());
+        }
+    }
+
+    /** Returns a view of the transactions that have a commit record. */
+    public Collection<Unfinished> unfinished() {
+        return commits.values();
     }
 }

@@ -6,22 +6,43 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import java.util.List;
 
-/** What a transaction has prepared in one slot, and when. */
-public record Intent(TransactionCommand.Prepare prepared, long millis) implements Writable {
-    /** Longer than a commit takes, unless its client has died or a leader has to be elected. */
-    static final long PATIENCE_MILLIS = 2_000;
+/**
+ * The requirements and pending writes that a transaction has prepared in one slot.
+ *
+ * @param millis the log time of the prepare
+ * @param legacy whether a command of cluster version 2 stored the intent, which then keeps the rules of that version
+ */
+public record Intent(TransactionId id, int slot, Command.AtomicBatch batch, long millis, boolean legacy)
+        implements Writable {
+    /** The age at which {@link Blocker#overdue} becomes true. The value affects results, so it must not change. */
+    private static final long OVERDUE_MILLIS = 2_000;
+
+    /** Returns the locks that the intent holds. */
+    public Footprint footprint() {
+        return Footprint.ofBatches(id, List.of(batch), legacy);
+    }
 
     Blocker asBlocker(long nowMillis) {
-        return new Blocker(prepared.id(), prepared.slot(), nowMillis - millis > PATIENCE_MILLIS);
+        return new Blocker(id, slot, nowMillis - millis > OVERDUE_MILLIS);
     }
 
     @Override
     public void writeTo(ByteWriter out) {
-        out.put(prepared).putLong(millis);
+        Command prepare = legacy
+                ? new TransactionCommand.Prepare(id, slot, batch)
+                : new TransactionCommand.PrepareSlots(id, List.of(new TransactionCommand.Part(slot, batch)));
+        out.put(prepare).putLong(millis);
     }
 
     public static Intent read(ByteReader in) {
-        return new Intent((TransactionCommand.Prepare) Command.read(in), in.getLong());
+        Command command = Command.read(in);
+        if (command instanceof TransactionCommand.Prepare prepare) {
+            return new Intent(prepare.id(), prepare.slot(), prepare.batch(), in.getLong(), true);
+        }
+        TransactionCommand.PrepareSlots prepare = (TransactionCommand.PrepareSlots) command;
+        return new Intent(prepare.id(), prepare.slot(), prepare.parts().get(0).batch(), in.getLong(), false);
     }
 }

@@ -1,37 +1,55 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.Footprint.Access;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The prepared transactions of a shard, and the locks that they have on keys. Any thread may ask what blocks a key. */
+/**
+ * The intents of a shard, and the locks that they hold on keys and key ranges. Any thread may ask what blocks a key or
+ * a range. Everything else must be used on the apply thread.
+ *
+ * <p>Whether a shared lock blocks a reader depends on the time, because the locked key may have expired. A query must
+ * pass the later of its read time and the log time.
+ */
 public final class Intents {
-    private record KeyLock(Intent intent, boolean exclusive) {}
+    private record KeyLock(Intent intent, Access access) {}
+
+    private record RangeLock(Intent intent, Footprint.Range range) {}
 
     public final WaitingWriters writers = new WaitingWriters();
+
+    /** The transactions that have intents in this shard. */
+    public final PreparedTransactions transactions = new PreparedTransactions();
+
     private final SystemEntries entries;
     private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
+    private final List<Consumer<Intent>> removalListeners = new ArrayList<>();
 
     /** The locks in key order. The lists are replaced, never changed. */
-    private final NavigableMap<ByteKey, List<KeyLock>> locks =
+    private final NavigableMap<ByteKey, List<KeyLock>> keyLocks =
             new ConcurrentSkipListMap<>(Comparator.comparing(key -> key.bytes, KeyInterval.order(false)));
+
+    /** The range locks by slot. The lists are replaced, never changed. */
+    private final Map<Integer, List<RangeLock>> rangeLocks = new ConcurrentHashMap<>();
 
     public Intents(SystemEntries entries) {
         this.entries = entries;
@@ -43,125 +61,174 @@ public final class Intents {
     }
 
     /**
-     * The keys of a batch, each with whether it may change. One that may expire counts so: nobody must see it dead
-     * before the commit.
+     * Registers a listener that is called while a command is applied, after an intent's writes have been applied or
+     * discarded and its locks have been released. A split, a merge or a snapshot replaces this object, and the new
+     * object has no listeners.
      */
-    private static Map<ByteKey, Boolean> footprint(Command.AtomicBatch batch) {
-        Map<ByteKey, Boolean> keys = new LinkedHashMap<>();
-        batch.requirements()
-                .forEach(required -> keys.put(
-                        new ByteKey(required.key()),
-                        required.condition() instanceof Precondition.Unchanged seen && seen.expiresAtMillis() != 0));
-        batch.steps()
-                .forEach(step ->
-                        keys.merge(new ByteKey(step.key()), !(step instanceof Command.Get), Boolean::logicalOr));
-        return keys;
+    public void onRemoved(Consumer<Intent> listener) {
+        removalListeners.add(listener);
     }
 
-    public void add(TransactionCommand.Prepare prepare) {
-        byte[] key = keyOf(prepare.id(), prepare.slot());
-        if (intents.containsKey(new ByteKey(key))) {
-            return;
+    public boolean isEmpty() {
+        return intents.isEmpty();
+    }
+
+    /** Stores an intent and takes its locks, unless the transaction already has an intent in the slot. */
+    public void add(Intent intent) {
+        byte[] key = keyOf(intent.id(), intent.slot());
+        if (!intents.containsKey(new ByteKey(key))) {
+            entries.put(key, intent, 0);
+            lock(key, intent);
         }
-        Intent intent = new Intent(prepare, entries.now());
-        entries.put(key, intent, 0);
-        lock(key, intent);
     }
 
     private void lock(byte[] entryKey, Intent intent) {
         intents.put(new ByteKey(entryKey), intent);
-        footprint(intent.prepared().batch())
-                .forEach((key, exclusive) -> locks.merge(
-                        key,
-                        List.of(new KeyLock(intent, exclusive)),
-                        (some, more) ->
-                                Stream.concat(some.stream(), more.stream()).toList()));
+        transactions.add(intent);
+        Footprint footprint = intent.footprint();
+        footprint
+                .keys()
+                .forEach((key, access) -> keyLocks.merge(key, List.of(new KeyLock(intent, access)), Intents::concat));
+        if (!footprint.ranges().isEmpty()) {
+            List<RangeLock> locks = footprint.ranges().stream()
+                    .map(range -> new RangeLock(intent, range))
+                    .toList();
+            rangeLocks.merge(intent.slot(), locks, Intents::concat);
+        }
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     public @Nullable Intent find(TransactionId id, int slot) {
         return intents.get(new ByteKey(keyOf(id, slot)));
     }
 
-    /** After its writes, if it has committed: a reader that finds no lock has to find them. */
+    /** Removes an intent. Apply the intent's writes first, because a reader that finds no lock must find the writes. */
     public void remove(Intent intent) {
-        TransactionId id = intent.prepared().id();
-        byte[] entryKey = keyOf(id, intent.prepared().slot());
+        TransactionId id = intent.id();
+        byte[] entryKey = keyOf(id, intent.slot());
         entries.remove(entryKey);
         intents.remove(new ByteKey(entryKey));
-        for (ByteKey key : footprint(intent.prepared().batch()).keySet()) {
-            locks.computeIfPresent(key, (same, held) -> {
-                List<KeyLock> rest = held.stream()
-                        .filter(lock -> !lock.intent.prepared().id().equals(id))
-                        .toList();
-                return rest.isEmpty() ? null : rest;
-            });
+        transactions.remove(intent);
+        for (ByteKey key : intent.footprint().keys().keySet()) {
+            keyLocks.computeIfPresent(
+                    key,
+                    (same, held) -> listOrNull(
+                            held.stream().filter(lock -> !lock.intent.id().equals(id))));
         }
+        rangeLocks.computeIfPresent(
+                intent.slot(),
+                (same, held) -> listOrNull(
+                        held.stream().filter(lock -> !lock.intent.id().equals(id))));
+        removalListeners.forEach(listener -> listener.accept(intent));
     }
 
-    /** The oldest transaction that keeps a key from being read, or changed; null if none does. */
+    private static <T> @Nullable List<T> listOrNull(Stream<T> locks) {
+        List<T> list = locks.toList();
+        return list.isEmpty() ? null : list;
+    }
+
+    private boolean hasNoLocks() {
+        return keyLocks.isEmpty() && rangeLocks.isEmpty();
+    }
+
+    /** Returns the oldest transaction that keeps a key from being read or changed, or null if there is none. */
     public @Nullable Blocker blocker(byte[] key, boolean changes, long nowMillis) {
-        return blocker(key, changes, null, nowMillis);
-    }
-
-    private @Nullable Blocker blocker(byte[] key, boolean changes, @Nullable TransactionId own, long nowMillis) {
-        List<KeyLock> held = locks.isEmpty() ? null : locks.get(new ByteKey(key));
-        return held == null
+        return hasNoLocks() || (rangeLocks.isEmpty() && !keyLocks.containsKey(new ByteKey(key)))
                 ? null
-                : oldest(held.stream()
-                        .filter(lock -> changes || lock.exclusive)
-                        .filter(lock -> own == null
-                                || !own.isOfSameAttempt(lock.intent.prepared().id()))
-                        .map(lock -> lock.intent.asBlocker(nowMillis)));
+                : oldest(holders(new ByteKey(key), changes, nowMillis), nowMillis);
     }
 
+    /** Returns the oldest transaction that keeps one of the keys from being read or changed, or null. */
     public @Nullable Blocker blocker(List<byte[]> keys, boolean changes, long nowMillis) {
-        return locks.isEmpty()
+        return hasNoLocks()
                 ? null
-                : oldest(keys.stream().flatMap(key -> Stream.ofNullable(blocker(key, changes, nowMillis))));
+                : oldest(keys.stream().flatMap(key -> holders(new ByteKey(key), changes, nowMillis)), nowMillis);
     }
 
     /**
      * Returns the oldest transaction that has locked a key in a range of one slot, or null if there is none. The locked
      * key need not exist yet.
      *
-     * @param changes whether the caller wants to change the keys, in which case read locks block the caller too
+     * @param changes whether the caller wants to change the keys, in which case shared locks block the caller too
      */
     public @Nullable Blocker blocker(int slot, KeyInterval keys, boolean changes, long nowMillis) {
-        return locks.isEmpty()
+        return hasNoLocks()
                 ? null
-                : oldest(locks.tailMap(new ByteKey(keys.from()), true).entrySet().stream()
-                        .takeWhile(held -> keys.contains(held.getKey().bytes))
-                        .flatMap(held -> held.getValue().stream())
-                        .filter(lock -> (changes || lock.exclusive)
-                                && lock.intent.prepared().slot() == slot)
-                        .map(lock -> lock.intent.asBlocker(nowMillis)));
+                : oldest(holders(new Footprint.Range(slot, keys, Access.of(changes)), nowMillis), nowMillis);
     }
 
-    /**
-     * What keeps a command on the callers' keys from being applied now; null if nothing does.
-     *
-     * @param own the transaction that it is part of
-     */
-    public @Nullable Blocker admit(Command command, @Nullable TransactionId own) {
+    /** Returns the oldest transaction that blocks a request, or null if there is none. Has no side effects. */
+    public @Nullable Blocker blocker(Footprint request, long nowMillis) {
+        return intents.isEmpty() ? null : oldest(holders(request, nowMillis), nowMillis);
+    }
+
+    /** Returns every intent that blocks a request, possibly more than once. Has no side effects. */
+    public Stream<Blocker> blockers(Footprint request, long nowMillis) {
+        return holders(request, nowMillis).map(intent -> intent.asBlocker(nowMillis));
+    }
+
+    private Stream<Intent> holders(Footprint request, long nowMillis) {
+        if (request.wholeShard()) {
+            return intents.values().stream();
+        }
+        return Stream.concat(
+                        request.keys().entrySet().stream()
+                                .flatMap(key ->
+                                        holders(key.getKey(), key.getValue().exclusive(), nowMillis)),
+                        request.ranges().stream().flatMap(range -> holders(range, nowMillis)))
+                .filter(intent -> !request.isOwnedBy(intent.id()));
+    }
+
+    private Stream<Intent> holders(ByteKey key, boolean changes, long nowMillis) {
+        Stream<Intent> ofKey = keyLocks.getOrDefault(key, List.of()).stream()
+                .filter(lock -> blocks(lock.access, changes, nowMillis))
+                .map(KeyLock::intent);
+        if (rangeLocks.isEmpty()) {
+            return ofKey;
+        }
+        return Stream.concat(
+                ofKey,
+                rangeLocks.getOrDefault(KeySlot.of(key.bytes), List.of()).stream()
+                        .filter(lock -> blocks(lock.range.access(), changes, nowMillis)
+                                && lock.range.keys().contains(key.bytes))
+                        .map(RangeLock::intent));
+    }
+
+    private Stream<Intent> holders(Footprint.Range range, long nowMillis) {
+        boolean changes = range.access().exclusive();
+        return Stream.concat(
+                keyLocks.tailMap(new ByteKey(range.keys().from()), true).entrySet().stream()
+                        .takeWhile(held -> range.keys().contains(held.getKey().bytes))
+                        .flatMap(held -> held.getValue().stream())
+                        .filter(lock -> lock.intent.slot() == range.slot() && blocks(lock.access, changes, nowMillis))
+                        .map(KeyLock::intent),
+                rangeLocks.getOrDefault(range.slot(), List.of()).stream()
+                        .filter(lock -> blocks(lock.range.access(), changes, nowMillis) && lock.range.overlaps(range))
+                        .map(RangeLock::intent));
+    }
+
+    private static boolean blocks(Access held, boolean changes, long nowMillis) {
+        return changes || held.blocksReaders(nowMillis);
+    }
+
+    /** Returns the oldest transaction that blocks the command that is being applied, or null if there is none. */
+    public @Nullable Blocker admit(Command command) {
         long now = entries.now();
         if (writers.isEmpty(now) && intents.isEmpty()) {
             return null;
         }
-        boolean clears = command instanceof Command.Clear || command instanceof Command.ClearAround;
-        Map<ByteKey, Boolean> keys = clears ? Map.of(WaitingWriters.ALL_KEYS, true) : footprintOfAny(command);
-        if (own != null && command instanceof Command.AtomicBatch batch) {
-            // A transaction's get is for an update: it waits as a write does, and then lets readers pass.
-            batch.steps().forEach(step -> keys.put(new ByteKey(step.key()), true));
-        }
-        Blocker blocker = oldest(
-                clears
-                        ? all(now)
-                        : keys.entrySet().stream()
-                                .flatMap(key ->
-                                        Stream.ofNullable(blocker(key.getKey().bytes, key.getValue(), own, now))));
+        Footprint request = Footprint.of(command);
+        Blocker blocker = blocker(request, now);
+        TransactionId own = request.owner();
         if (blocker == null || own == null || own.compareTo(blocker.transaction()) < 0) {
-            keys.forEach((key, changes) -> {
-                if (changes) {
+            if (request.wholeShard()) {
+                writers.note(WaitingWriters.ALL_KEYS, blocker, now);
+            }
+            request.keys().forEach((key, access) -> {
+                if (access.exclusive()) {
                     writers.note(key, blocker, now);
                 }
             });
@@ -169,39 +236,31 @@ public final class Intents {
         return blocker;
     }
 
-    private static Map<ByteKey, Boolean> footprintOfAny(Command command) {
-        if (command instanceof Command.AtomicBatch batch) {
-            return footprint(batch);
-        }
-        List<byte[]> changed = List.of();
-        if (command instanceof Command.Step step) {
-            changed = List.of(step.key());
-        } else if (command instanceof Command.Increment increment) {
-            changed = List.of(increment.key());
-        } else if (command instanceof Command.PutAll all) {
-            changed = all.keys();
-        } else if (command instanceof Command.DeleteAll all) {
-            changed = all.keys();
-        }
-        return changed.stream().collect(Collectors.toMap(ByteKey::new, key -> true, Boolean::logicalOr));
+    /** Like {@link #admit(Command)}. The command itself names its transaction. */
+    public @Nullable Blocker admit(Command command, @Nullable TransactionId own) {
+        return admit(command);
     }
 
-    /** A transaction that has checked one of these tokens of a lock. */
+    /** Returns the oldest prepared transaction that has checked one of these fencing tokens of a lock, or null. */
     @Nullable
     Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {
-        return oldest(locks.getOrDefault(new ByteKey(queueKey), List.of()).stream()
-                .map(KeyLock::intent)
-                .filter(intent -> intent.prepared().batch().requirements().stream()
-                        .anyMatch(required -> required.condition() instanceof Precondition.Held held
-                                && tokens.contains(held.token())))
-                .map(intent -> intent.asBlocker(entries.now())));
+        return oldest(
+                keyLocks.getOrDefault(new ByteKey(queueKey), List.of()).stream()
+                        .map(KeyLock::intent)
+                        .filter(intent -> intent.batch().requirements().stream()
+                                .anyMatch(required -> required.condition() instanceof Precondition.Held held
+                                        && tokens.contains(held.token()))),
+                entries.now());
     }
 
+    /** Returns one element for each intent. */
     public Stream<Blocker> all(long nowMillis) {
         return intents.values().stream().map(intent -> intent.asBlocker(nowMillis));
     }
 
-    private static @Nullable Blocker oldest(Stream<Blocker> blockers) {
-        return blockers.min(Comparator.comparing(Blocker::transaction)).orElse(null);
+    private static @Nullable Blocker oldest(Stream<Intent> holders, long nowMillis) {
+        return holders.min(Comparator.comparing(Intent::id))
+                .map(intent -> intent.asBlocker(nowMillis))
+                .orElse(null);
     }
 }

@@ -2,19 +2,28 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.Command.AtomicBatch;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
+import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
-/** Applies the steps of a two-phase commit. */
+/** Applies the steps of a two-phase commit. The caller has checked that the shard owns all slots of the command. */
 final class TransactionExecutor {
     private static final CommandResult DONE = new CommandResult.Done();
+    private static final CommandResult REQUIREMENTS_MET = new CommandResult.BatchDone(true, List.of());
 
     private final ShardStore store;
     private final ServiceState system;
@@ -27,81 +36,183 @@ final class TransactionExecutor {
     }
 
     CommandResult execute(TransactionCommand command) {
-        if (command instanceof TransactionCommand.Prepare prepare) {
-            return prepare(prepare);
-        } else if (command instanceof TransactionCommand.Commit commit) {
-            return commit(commit);
+        if (command instanceof TransactionCommand.PrepareSlots prepare) {
+            return prepare(prepare, prepare.id(), prepare.parts(), false);
+        } else if (command instanceof TransactionCommand.CommitSlots commit) {
+            return commit.preparedSlots().isEmpty()
+                    ? applyAll(commit, commit.parts())
+                    : decide(commit, commit.id(), commit.preparedSlots(), commit.parts());
+        } else if (command instanceof TransactionCommand.FinishSlots finish) {
+            finish.slots().forEach(slot -> finish(finish.id(), slot, finish.commit()));
+        } else if (command instanceof TransactionCommand.Heartbeat heartbeat) {
+            heartbeat.running().forEach(this::keepAlive);
+            heartbeat.finished().forEach(system.decisions::forget);
         } else if (command instanceof TransactionCommand.Resolve resolve) {
             return system.decisions.resolve(resolve.id(), resolve.abort());
+        } else if (command instanceof TransactionCommand.Prepare prepare) {
+            return prepare(prepare, prepare.id(), List.of(new Part(prepare.slot(), prepare.batch())), true);
+        } else if (command instanceof TransactionCommand.Commit commit) {
+            return decide(
+                    commit, commit.id(), commit.preparedSlots(), List.of(new Part(commit.slot(), commit.batch())));
         } else if (command instanceof TransactionCommand.Finish finish) {
-            return finish(finish);
+            finish(finish.id(), finish.slot(), finish.commit());
+        } else {
+            system.decisions.forget(((TransactionCommand.Forget) command).id());
         }
-        system.decisions.forget(command.id());
         return DONE;
     }
 
-    private CommandResult run(Command command) {
-        return data.execute(system.entries.version(), system.entries.now(), command);
+    private void keepAlive(TransactionId id) {
+        system.intents.transactions.heartbeat(id, system.entries.now());
+        system.decisions.heartbeat(id);
     }
 
-    private CommandResult commitBatch(TransactionCommand.Commit commit) {
-        Blocker blocker = system.intents.admit(commit.batch(), commit.id());
-        return blocker == null ? run(commit.batch()) : new CommandResult.Blocked(blocker);
-    }
-
-    private CommandResult prepare(TransactionCommand.Prepare prepare) {
-        Blocker blocker = system.intents.admit(prepare.batch(), prepare.id());
+    private CommandResult prepare(TransactionCommand command, TransactionId id, List<Part> parts, boolean legacy) {
+        Blocker blocker = system.intents.admit(command);
         if (blocker != null) {
             return new CommandResult.Blocked(blocker);
         }
-        CommandResult checked = run(new Command.AtomicBatch(prepare.batch().requirements(), List.of()));
-        if (checked instanceof CommandResult.BatchDone done && done.applied()) {
-            storeIntent(prepare);
+        CommandResult checked = checkRequirements(parts);
+        if (isApplied(checked)) {
+            for (Part part : parts) {
+                AtomicBatch stored = legacy ? legacyIntentBatch(part) : intentBatch(part);
+                system.intents.add(new Intent(id, part.slot(), stored, system.entries.now(), legacy));
+            }
         }
         return checked;
     }
 
-    private CommandResult commit(TransactionCommand.Commit commit) {
-        TransactionResult.Decided before = system.decisions.resolve(commit.id(), false);
+    private CommandResult decide(
+            TransactionCommand command, TransactionId id, List<Integer> preparedSlots, List<Part> parts) {
+        TransactionResult.Decided before = system.decisions.resolve(id, false);
         if (before.aborted()) {
             return before;
         }
-        CommandResult result = commitBatch(commit);
-        if (result instanceof CommandResult.BatchDone done && done.applied()) {
-            system.decisions.commit(commit.id(), commit.preparedSlots());
+        CommandResult result = applyAll(command, parts);
+        if (isApplied(result)) {
+            system.decisions.commit(id, preparedSlots);
         }
         return result;
     }
 
-    private CommandResult finish(TransactionCommand.Finish finish) {
-        Intent intent = system.intents.find(finish.id(), finish.slot());
-        if (intent == null) {
-            return DONE;
+    /** Applies either all parts or none, and returns the result of the first part if nothing else prevented that. */
+    private CommandResult applyAll(TransactionCommand command, List<Part> parts) {
+        Blocker blocker = system.intents.admit(command);
+        if (blocker != null) {
+            return new CommandResult.Blocked(blocker);
         }
-        if (finish.commit()) {
-            run(new Command.AtomicBatch(List.of(), intent.prepared().batch().steps()));
+        List<Part> others = parts.subList(1, parts.size());
+        CommandResult checked = checkRequirements(others);
+        if (!isApplied(checked)) {
+            return checked;
+        }
+        long now = system.entries.now();
+        CommandResult result = run(parts.get(0).batch(), now);
+        if (isApplied(result)) {
+            others.forEach(part -> applyWrites(part.batch().steps(), now));
+        }
+        return result;
+    }
+
+    private CommandResult checkRequirements(List<Part> parts) {
+        for (Part part : parts) {
+            List<Command.Requirement> requirements = part.batch().requirements();
+            if (!requirements.isEmpty()) {
+                CommandResult result = run(new AtomicBatch(requirements, List.of()), system.entries.now());
+                if (!isApplied(result)) {
+                    return result;
+                }
+            }
+        }
+        return REQUIREMENTS_MET;
+    }
+
+    private void finish(TransactionId id, int slot, boolean commit) {
+        Intent intent = system.intents.find(id, slot);
+        if (intent == null) {
+            return;
+        }
+        if (commit && intent.legacy()) {
+            run(new AtomicBatch(List.of(), intent.batch().steps()), system.entries.now());
+        } else if (commit) {
+            // Locked keys are neither changed nor evicted. Running the steps as of the prepare therefore gives the same
+            // outcome as running them then, even if a key has expired in between.
+            applyWrites(intent.batch().steps(), intent.millis());
         }
         system.intents.remove(intent);
-
-        return DONE;
     }
 
-    /** An expiry that is to be kept is written into the intent: the key may have expired by the time it is finished. */
-    private void storeIntent(TransactionCommand.Prepare prepare) {
-        List<Command.Step> steps = prepare.batch().steps().stream()
-                .map(step -> step instanceof Command.Put put ? withKnownExpiry(prepare.slot(), put) : step)
-                .toList();
-        system.intents.add(new TransactionCommand.Prepare(
-                prepare.id(),
-                prepare.slot(),
-                new Command.AtomicBatch(prepare.batch().requirements(), steps)));
+    /** Applies steps without returning values, because a result that is too large would reject the steps. */
+    private void applyWrites(List<Command.Step> steps, long nowMillis) {
+        List<Command.Step> writes = new ArrayList<>(steps.size());
+        for (Command.Step step : steps) {
+            if (step instanceof Command.Put put && put.returnPrevious()) {
+                writes.add(new Command.Put(put.key(), put.value(), put.condition(), put.expiry(), false));
+            } else if (step instanceof Command.Delete delete && delete.returnPrevious()) {
+                writes.add(new Command.Delete(delete.key(), delete.condition(), false));
+            } else if (!(step instanceof Command.Get)) {
+                writes.add(step);
+            }
+        }
+        if (!writes.isEmpty()) {
+            run(new AtomicBatch(List.of(), writes), nowMillis);
+        }
     }
 
-    private Command.Step withKnownExpiry(int slot, Command.Put put) {
-        EntryInfo present = put.expiry() instanceof ExpiryChange.Keep ? store.describe(slot, put.key()) : null;
+    private CommandResult run(AtomicBatch batch, long nowMillis) {
+        return data.execute(system.entries.version(), nowMillis, batch);
+    }
+
+    private static boolean isApplied(CommandResult result) {
+        return result instanceof CommandResult.BatchDone done && done.applied();
+    }
+
+    /**
+     * Returns the batch to store in an intent. The batch names the present expiry of the keys that it depends on: locks
+     * need the expiry of a key that was read, and a restore needs the expiry that a put keeps.
+     */
+    private AtomicBatch intentBatch(Part part) {
+        Set<ByteKey> changed = new HashSet<>();
+        List<Command.Step> steps = new ArrayList<>();
+        for (Command.Step step : part.batch().steps()) {
+            boolean firstChange = !(step instanceof Command.Get) && changed.add(new ByteKey(step.key()));
+            steps.add(firstChange ? withKnownExpiry(part.slot(), step) : step);
+        }
+        return new AtomicBatch(
+                part.batch().requirements().stream()
+                        .map(requirement -> withKnownExpiry(part.slot(), requirement))
+                        .toList(),
+                steps);
+    }
+
+    private AtomicBatch legacyIntentBatch(Part part) {
+        return new AtomicBatch(
+                part.batch().requirements(),
+                part.batch().steps().stream()
+                        .map(step -> withKnownExpiry(part.slot(), step))
+                        .toList());
+    }
+
+    private Command.Step withKnownExpiry(int slot, Command.Step step) {
+        if (!(step instanceof Command.Put put) || !(put.expiry() instanceof ExpiryChange.Keep)) {
+            return step;
+        }
+        EntryInfo present = store.describe(slot, put.key());
         return present == null || present.expiresAtMillis() <= system.entries.now()
                 ? put
                 : new Command.Put(
                         put.key(), put.value(), put.condition(), new ExpiryChange.At(present.expiresAtMillis()), false);
+    }
+
+    private Command.Requirement withKnownExpiry(int slot, Command.Requirement met) {
+        Precondition condition = met.condition();
+        boolean needsKey = condition instanceof Precondition.Present
+                || condition instanceof Precondition.VersionIs
+                || condition instanceof Precondition.ValueIs;
+        EntryInfo present = needsKey ? store.describe(slot, met.key()) : null;
+        return present == null
+                ? met
+                : new Command.Requirement(
+                        met.key(), new Precondition.Unchanged(present.version(), present.expiresAtMillis()));
     }
 }

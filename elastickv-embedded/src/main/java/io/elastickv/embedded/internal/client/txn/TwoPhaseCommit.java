@@ -111,8 +111,9 @@ public final class TwoPhaseCommit {
      */
     public static void settle(Store store, ServiceState shard, long nowMillis) {
         Store direct = store.direct();
-        shard.decisions
-                .overdue(nowMillis)
+        shard.decisions.unfinished().stream()
+                .map(unfinished -> unfinished.commit())
+                .filter(commit -> nowMillis - commit.millis() > 2_000)
                 .forEach(commit -> Futures.ignore(
                         TwoPhaseCommit.finishCommit(direct, commit.id(), commit.slots()), "finishing a commit"));
         shard.intents
