@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.HistoryCommand;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -39,7 +40,7 @@ final class ServiceExecutor {
     }
 
     private CommandResult onData(Command command) {
-        Blocker blocker = system.intents.admit(command, null);
+        Blocker blocker = system.intents.admit(command);
         return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 
@@ -50,6 +51,9 @@ final class ServiceExecutor {
     private CommandResult onSlot(Command.OnSlot command) {
         if (!owned.contains(command.slot())) {
             return wrongShard;
+        } else if (command instanceof TransactionCommand.OnSlots several
+                && !several.slots().stream().allMatch(owned::contains)) {
+            return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
         } else if (command instanceof CoordinationCommand lease) {
             return system.leases.execute(lease);
         } else if (command instanceof RangeCommand range) {
