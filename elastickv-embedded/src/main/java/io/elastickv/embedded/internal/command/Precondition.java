@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import java.util.Arrays;
 
 /** A condition that a key must meet when a write is applied, or else the write has no effect. */
 public sealed interface Precondition extends Encodable {
@@ -111,6 +112,61 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
+    /**
+     * A condition on a range of keys in one slot (ADR 0044). The key of the requirement only selects the slot. While
+     * the batch is prepared, the condition holds a shared lock on the range. Such a condition may be used only for a
+     * whole batch, and requires the third cluster version.
+     */
+    sealed interface OnRange extends Precondition {
+        KeyBounds keys();
+    }
+
+    /**
+     * The range contains exactly the entries that a transaction has read. Every write assigns a higher version, so the
+     * number of entries and their highest version reveal every put, delete and expiry.
+     *
+     * @param count the number of entries that have not expired
+     * @param newestVersion the highest version of those entries, or 0 if there are none
+     * @param expiryChecksum a checksum of the entries' expiry times, which can change without a new version
+     */
+    record RangeUnchanged(KeyBounds keys, int count, long newestVersion, long expiryChecksum) implements OnRange {
+
+        /** Returns the condition for a range without entries. */
+        public static RangeUnchanged empty(KeyBounds keys) {
+            return new RangeUnchanged(keys, 0, 0, 0);
+        }
+
+        /** Returns the condition for this range with one more entry. The order of the entries does not matter. */
+        public RangeUnchanged with(byte[] key, long version, long expiresAtMillis) {
+            long weight = Arrays.hashCode(key) * 0x9E3779B97F4A7C15L;
+            long checksum = expiryChecksum + expiresAtMillis * ((weight ^ (weight >>> 29)) | 1);
+            return new RangeUnchanged(keys, count + 1, Math.max(newestVersion, version), checksum);
+        }
+
+        @Override
+        public int type() {
+            return 7;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(keys).putVarint(count).putVarint(newestVersion).putLong(expiryChecksum);
+        }
+    }
+
+    /** Always true. A transaction prepares this condition to lock a range before the transaction reads the range. */
+    record RangeLocked(KeyBounds keys) implements OnRange {
+        @Override
+        public int type() {
+            return 8;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.put(keys);
+        }
+    }
+
     /** Reads a precondition's type code and fields. */
     static Precondition read(ByteReader in) {
         int type = in.getByte();
@@ -122,6 +178,9 @@ public sealed interface Precondition extends Encodable {
             case 4 -> new ValueIs(Fields.value(in));
             case 5 -> new Unchanged(in.getVarint(), in.getVarint());
             case 6 -> new Held(in.getVarint());
+            case 7 ->
+                new RangeUnchanged(KeyBounds.read(in), in.getVarint(Integer.MAX_VALUE), in.getVarint(), in.getLong());
+            case 8 -> new RangeLocked(KeyBounds.read(in));
             default -> throw new MalformedMessageException("unknown precondition type " + type);
         };
     }
