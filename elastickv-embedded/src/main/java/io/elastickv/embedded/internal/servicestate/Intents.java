@@ -69,6 +69,13 @@ public final class Intents {
         removalListeners.add(listener);
     }
 
+    /** Like {@link #onRemoved}, but passes the key of each lock whose fence the removed intent had checked. */
+    void onFenceReleased(Consumer<byte[]> listener) {
+        onRemoved(intent -> intent.batch().requirements().stream()
+                .filter(required -> required.condition() instanceof Precondition.Held)
+                .forEach(required -> listener.accept(required.key())));
+    }
+
     public boolean isEmpty() {
         return intents.isEmpty();
     }
