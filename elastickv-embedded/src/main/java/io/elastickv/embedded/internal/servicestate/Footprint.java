@@ -122,7 +122,10 @@ public record Footprint(
         for (Command.AtomicBatch batch : batches) {
             for (Command.Requirement required : batch.requirements()) {
                 long expiry = required.condition() instanceof Precondition.Unchanged seen ? seen.expiresAtMillis() : 0;
-                if (legacy) {
+                if (required.condition() instanceof Precondition.OnRange range) {
+                    ranges.add(
+                            new Range(KeySlot.of(required.key()), KeyRanges.accessible(range.keys()), Access.SHARED));
+                } else if (legacy) {
                     keys.put(new ByteKey(required.key()), Access.of(expiry != 0));
                 } else {
                     keys.merge(new ByteKey(required.key()), new Access(false, expiry), Access::combine);

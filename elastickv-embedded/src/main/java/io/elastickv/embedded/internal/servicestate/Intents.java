@@ -43,6 +43,7 @@ public final class Intents {
     private final SystemEntries entries;
     private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
     private final List<Consumer<Intent>> removalListeners = new ArrayList<>();
+    private Consumer<byte[]> writeLockListener = key -> {};
 
     /** The locks in key order. The lists are replaced, never changed. */
     private final NavigableMap<ByteKey, List<KeyLock>> keyLocks =
@@ -76,6 +77,11 @@ public final class Intents {
                 .forEach(required -> listener.accept(required.key())));
     }
 
+    /** Sets the listener that receives each key on which an intent takes an exclusive lock. */
+    public void onWriteLock(Consumer<byte[]> listener) {
+        writeLockListener = listener;
+    }
+
     public boolean isEmpty() {
         return intents.isEmpty();
     }
@@ -93,9 +99,12 @@ public final class Intents {
         intents.put(new ByteKey(entryKey), intent);
         transactions.add(intent);
         Footprint footprint = intent.footprint();
-        footprint
-                .keys()
-                .forEach((key, access) -> keyLocks.merge(key, List.of(new KeyLock(intent, access)), Intents::concat));
+        footprint.keys().forEach((key, access) -> {
+            keyLocks.merge(key, List.of(new KeyLock(intent, access)), Intents::concat);
+            if (access.exclusive()) {
+                writeLockListener.accept(key.bytes);
+            }
+        });
         if (!footprint.ranges().isEmpty()) {
             List<RangeLock> locks = footprint.ranges().stream()
                     .map(range -> new RangeLock(intent, range))
