@@ -4,10 +4,25 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** A change to a watched key. The value is empty unless the change is a put. */
-public record KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] value) implements Writable {
+/**
+ * A change to a watched key.
+ *
+ * @param value the new value, which is empty unless the change is a put
+ * @param previous the value before the change, or null if there was none or the watch does not report previous values
+ */
+public record KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] value, byte @Nullable [] previous)
+        implements Writable {
     private static final List<Kind> KINDS = List.of(Kind.PUT, Kind.DELETE, Kind.EXPIRE);
+
+    /** Is written before the kind of a change that has a previous value. Requires cluster version 3. */
+    private static final byte HAS_PREVIOUS = 3;
+
+    /** Creates a change without a previous value. */
+    public KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] value) {
+        this(position, kind, key, value, null);
+    }
 
     /** The kind of change. */
     public enum Kind {
@@ -18,10 +33,16 @@ public record KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] v
 
     @Override
     public void writeTo(ByteWriter out) {
-        out.put(position).putByte(KINDS.indexOf(kind)).putBytes(key).putBytes(value);
+        out.put(position);
+        if (previous != null) {
+            out.putByte(HAS_PREVIOUS).putBytes(previous);
+        }
+        out.putByte(KINDS.indexOf(kind)).putBytes(key).putBytes(value);
     }
 
     public static KeyChange read(ByteReader in) {
-        return new KeyChange(ChangePosition.read(in), in.getOneOf(KINDS), Fields.key(in), Fields.value(in));
+        ChangePosition position = ChangePosition.read(in);
+        byte[] previous = in.skipIf(HAS_PREVIOUS) ? Fields.value(in) : null;
+        return new KeyChange(position, in.getOneOf(KINDS), Fields.key(in), Fields.value(in), previous);
     }
 }

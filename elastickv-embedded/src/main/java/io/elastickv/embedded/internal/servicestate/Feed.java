@@ -16,37 +16,46 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The histories of one watch on a shard: several after merges, as their floors come from different logs. */
+/**
+ * The histories of one watch on a shard. A feed normally has one history. After a merge, the feed can have several
+ * histories for different slots, because their floors come from the logs of different shards.
+ */
 final class Feed {
     static final Changes UNWATCHED = new Changes(Changes.Status.UNWATCHED, List.of());
+
+    /** The time for which a registration lasts. */
     static final long RETENTION_MILLIS = 15 * 60_000;
 
+    /** The age of a registration from which a query is asked to renew the registration. */
     private static final long RENEWAL_MILLIS = 60_000;
+
     private static final long PART_BYTES = 256 << 10;
     private static final long ANSWER_BYTES = 4 << 20;
 
-    /** Each adds a part to every answer. */
+    /** The number of histories is limited because each history adds a part to every response. */
     private static final int MAX_HISTORIES = 16;
 
-    /** By their first slots. */
+    /** The histories by their first slots. */
     final TreeMap<Integer, History> histories = new TreeMap<>();
 
+    /** Returns the history that covers a slot, or null if there is none. */
     @Nullable
     History at(int slot) {
         Map.Entry<Integer, History> found = histories.floorEntry(slot);
-        return found == null || found.getValue().last < slot ? null : found.getValue();
+        return found == null || found.getValue().lastSlot < slot ? null : found.getValue();
     }
 
     /**
-     * Joins neighbours with the same floor, as the pieces of one shard mostly are, which loses nothing. While there are
-     * too many, it also joins those whose floors are closest, which loses least.
+     * Joins adjacent histories that have the same floor, which loses no changes. The pieces of one merged shard usually
+     * have the same floor. While there are too many histories, also joins the histories whose floors are closest, which
+     * loses the fewest changes.
      */
     void joinHistories() {
         while (true) {
             History closest = null;
             long leastLoss = histories.size() > MAX_HISTORIES ? Long.MAX_VALUE : 1;
             for (History history : histories.values()) {
-                History next = histories.get(history.last + 1);
+                History next = histories.get(history.lastSlot + 1);
                 if (next != null && lossOfJoin(history, next) < leastLoss) {
                     leastLoss = lossOfJoin(history, next);
                     closest = history;
@@ -55,7 +64,7 @@ final class Feed {
             if (closest == null) {
                 return;
             }
-            closest.join(Objects.requireNonNull(histories.remove(closest.last + 1)));
+            closest.join(Objects.requireNonNull(histories.remove(closest.lastSlot + 1)));
         }
     }
 
@@ -66,27 +75,36 @@ final class Feed {
     long bytes() {
         long sum = 0;
         for (History history : histories.values()) {
-            sum += history.bytes;
+            sum += history.bytes();
         }
         return sum;
     }
 
-    /** Drops the oldest changes, by their times: versions of different logs say nothing of that. */
-    void trimTo(long mostBytes) {
+    /**
+     * Drops the oldest changes until the feed has at most the given size. The histories are compared by log time,
+     * because the versions of different shards' logs do not show which change is older.
+     */
+    void trimTo(long maxBytes) {
         Set<History> trimmed = new LinkedHashSet<>();
-        for (long excess = bytes() - mostBytes; excess > 0; ) {
+        for (long excess = bytes() - maxBytes; excess > 0; ) {
             History oldest = Collections.min(histories.values(), Comparator.comparingLong(History::oldestMillis));
-            excess -= oldest.dropOldest();
+            excess -= oldest.dropOldest(histories.size() == 1 ? excess : 0);
             trimmed.add(oldest);
         }
         trimmed.forEach(History::save);
     }
 
-    /** No change so far is behind it, and all later ones are. */
+    /** Returns the position after which all future changes come, and no past change. */
     ChangePosition head() {
         return histories.values().stream().map(History::head).reduce(ChangePosition.NOW, ChangePosition::max);
     }
 
+    /**
+     * Answers a query for changes.
+     *
+     * @param lastOwned the last slot that the shard owns
+     * @param version the version of the last applied command
+     */
     Changes read(SlotQuery.Changes query, int lastOwned, long version, long nowMillis) {
         List<CursorRange> ranges = query.ranges();
         ChangePosition head = head();
@@ -97,21 +115,21 @@ final class Feed {
             ChangePosition from = range.position().equals(ChangePosition.NOW) ? head : range.position();
             for (int slot = range.first(); slot <= Math.min(range.last(), lastOwned); ) {
                 History history = at(slot);
-                if (history == null || history.untilMillis - nowMillis < RETENTION_MILLIS - RENEWAL_MILLIS) {
+                if (history == null || history.expiresAtMillis - nowMillis < RETENTION_MILLIS - RENEWAL_MILLIS) {
                     return UNWATCHED;
                 }
-                // A cursor is ahead of its shard that was started from old copies of its directories.
+                // A cursor can be ahead of the shard if the shard was started from old copies of its directories.
                 if (from.compareTo(history.floor) < 0 || from.version() > version) {
                     return new Changes(Changes.Status.TOO_OLD, List.of());
                 }
                 Changes.Part part = history.read(
-                        new CursorRange(slot, Math.min(range.last(), history.last), from),
+                        new CursorRange(slot, Math.min(range.last(), history.lastSlot), from),
                         head,
                         query.large() ? left : Math.min(left, PART_BYTES));
                 parts.add(part);
                 left -= ByteWriter.sizeOf(part);
                 news |= !part.next().position().equals(range.position());
-                slot = history.last + 1;
+                slot = history.lastSlot + 1;
             }
         }
         return new Changes(news ? Changes.Status.NEWS : Changes.Status.NOTHING_NEW, parts);

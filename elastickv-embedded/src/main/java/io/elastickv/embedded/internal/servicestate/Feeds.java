@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.BlockWatchCommand;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CursorRange;
@@ -14,24 +15,25 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the changes of the keys that are watched on a shard, and bounds their history (ADR 0030 and 0035). Changing a
- * constant of this class changes how the log is applied.
+ * Records the changes of the keys that are watched on a shard, and limits the size and the age of the recorded changes
+ * (ADR 0030, 0035 and 0046). Each watch has a {@link Feed}, which consists of one {@link History} for each range of
+ * slots. Only the apply thread may use this class, unless a method says otherwise.
  */
 public final class Feeds {
     /**
@@ -50,13 +52,34 @@ public final class Feeds {
         }
     }
 
-    private record Pending(History history, KeyChange change) {}
+    /** A change of the current command that is not in its history yet. */
+    private record Pending(History history, KeyChange change) {
+        /**
+         * Returns the key by which the changes of a command are sorted. A block needs its changes in the order of their
+         * positions. The other histories must receive their changes in the same order as under cluster version 2.
+         */
+        ChangePosition order() {
+            return history.usesBlocks ? change.position() : ChangePosition.NOW;
+        }
+    }
+
+    /**
+     * The maximum number of histories that have changes only on the heap. The limit bounds that memory and the work of
+     * {@link #flush}. It has no effect on the results of commands and queries.
+     */
+    private static final int MAX_BUFFERING_HISTORIES = 128;
+
+    private static final byte[] NO_VALUE = {};
 
     private final SystemEntries entries;
     private final Waiters waiters;
     private final Map<UUID, Feed> feeds = new TreeMap<>();
-    private final Map<ByteKey, Feed> ofKeys = new HashMap<>();
-    private final PrefixIndex<Feed> ofPrefixes = new PrefixIndex<>();
+    private final FeedIndex withoutPrevious = new FeedIndex();
+    private final FeedIndex withPrevious = new FeedIndex();
+
+    /** Contains every history that has changes only on the heap, in the order in which those changes began. */
+    private final Set<History> buffering = new LinkedHashSet<>();
+
     private final List<Pending> pending = new ArrayList<>();
     private int ordinal;
     private final HistoryLimits limits;
@@ -66,8 +89,10 @@ public final class Feeds {
     private volatile Usage usage = Usage.UNWATCHED;
 
     /**
-     * @param before of the shard's state before, whose slots begin no later; what it has of these slots is taken over
-     *     instead of being read again, and it is of no use afterwards
+     * Reads the watches from the store.
+     *
+     * @param before the feeds of the shard's previous state, whose first slot must not be higher than the new first
+     *     slot; the histories of the remaining slots are taken over instead of being read again
      */
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;
@@ -76,19 +101,22 @@ public final class Feeds {
         int firstNew = entries.firstSlot;
         if (before != null) {
             before.histories().stream()
-                    .filter(history -> history.first >= entries.firstSlot && history.last <= entries.lastSlot)
-                    .forEach(history -> add(history.in(entries)));
+                    .filter(history -> history.firstSlot >= entries.firstSlot && history.lastSlot <= entries.lastSlot)
+                    .forEach(history -> {
+                        history.moveTo(entries);
+                        add(history);
+                    });
             firstNew = Math.max(firstNew, before.entries.lastSlot + 1);
         }
         entries.keysFrom(firstNew, ReservedKeys.FEED).forEach(key -> add(History.load(entries, key)));
         for (byte[] key : entries.keysFrom(firstNew, ReservedKeys.CHANGE)) {
-            Feed feed = Objects.requireNonNull(feeds.get(History.watchOf(key)));
+            Feed feed = Objects.requireNonNull(feeds.get(ChangeBlock.watchOf(key)));
             Objects.requireNonNull(feed.at(KeySlot.of(key))).index(key);
         }
         recount();
     }
 
-    /** What a watch is known by. */
+    /** Returns the ID of the watch on the given keys. Thread-safe. */
     public static UUID idOf(KeySelector keys) {
         try {
             ByteBuffer hash =
@@ -102,18 +130,21 @@ public final class Feeds {
     private Feed feedOf(KeySelector keys) {
         return feeds.computeIfAbsent(idOf(keys), id -> {
             Feed feed = new Feed();
-            if (keys.exact()) {
-                ofKeys.put(new ByteKey(keys.bytes()), feed);
-            } else {
-                ofPrefixes.put(keys.bytes(), feed);
-            }
+            indexOf(keys).put(keys, feed);
             return feed;
         });
     }
 
+    private FeedIndex indexOf(KeySelector keys) {
+        return keys.previousValues() ? withPrevious : withoutPrevious;
+    }
+
     private void add(History history) {
-        feedOf(history.keys).histories.put(history.first, history);
-        nextExpiryMillis = Math.min(nextExpiryMillis, history.untilMillis);
+        if (history.hasBufferedChanges()) {
+            buffering.add(history);
+        }
+        feedOf(history.keys).histories.put(history.firstSlot, history);
+        nextExpiryMillis = Math.min(nextExpiryMillis, history.expiresAtMillis);
     }
 
     private List<History> histories() {
@@ -155,11 +186,10 @@ public final class Feeds {
         recount();
     }
 
-    /** Keeps the changes in all slots of the shard that the keys can be in. */
-    public void watch(WatchCommand command) {
-        KeySelector keys = command.keys();
-        int first = keys.exact() ? command.slot() : entries.firstSlot;
-        int last = keys.exact() ? command.slot() : entries.lastSlot;
+    /** Creates or renews the registration of a watch for all slots of the shard that can contain the watched keys. */
+    private void register(int keySlot, KeySelector keys, boolean usesBlocks) {
+        int first = keys.exact() ? keySlot : entries.firstSlot;
+        int last = keys.exact() ? keySlot : entries.lastSlot;
         long until = entries.now() + Feed.RETENTION_MILLIS;
         Feed feed = feedOf(keys);
         for (int slot = first; slot <= last; ) {
@@ -173,14 +203,15 @@ public final class Feeds {
                         until);
                 add(history);
             }
-            history.untilMillis = until;
+            history.expiresAtMillis = until;
+            history.usesBlocks |= usesBlocks;
             history.save();
-            slot = history.last + 1;
+            slot = history.lastSlot + 1;
         }
         feed.joinHistories();
     }
 
-    /** After slots were taken in, which have brought histories of their own. */
+    /** Joins the histories that arrived with merged slots to the existing histories, where that is possible. */
     public void joinHistories() {
         feeds.values().forEach(Feed::joinHistories);
         limits.removeMerged();
@@ -191,14 +222,36 @@ public final class Feeds {
         return feeds.isEmpty();
     }
 
-    /** Notes a change of the present command, if its key is watched. */
-    public void changed(int slot, KeyChange.Kind kind, byte[] key, byte[] value) {
+    /** Returns whether a watch that reports previous values selects the key. */
+    boolean needsPreviousValue(int slot, byte[] key) {
+        if (withPrevious.isEmpty()) {
+            return false;
+        }
+        List<History> found = new ArrayList<>(0);
+        withPrevious.forEachHistoryOf(slot, key, found::add);
+        return !found.isEmpty();
+    }
+
+    /**
+     * Notes a change of the current command for all watches that select the key.
+     *
+     * @param previous the value before the change, or null if there was none or {@link #needsPreviousValue} is false
+     */
+    void changed(int slot, KeyChange.Kind kind, byte[] key, byte[] value, byte @Nullable [] previous) {
         if (feeds.isEmpty() || ReservedKeys.isSystem(key)) {
             return;
         }
-        KeyChange change = new KeyChange(ChangePosition.of(entries.version(), slot, ordinal++), kind, key, value);
-        note(ofKeys.isEmpty() ? null : ofKeys.get(new ByteKey(key)), slot, change);
-        ofPrefixes.forEachOf(key, feed -> note(feed, slot, change));
+        ChangePosition position = nextPosition(slot);
+        KeyChange change = new KeyChange(position, kind, key, value);
+        withoutPrevious.forEachHistoryOf(slot, key, history -> pending.add(new Pending(history, change)));
+        if (!withPrevious.isEmpty()) {
+            KeyChange complete = new KeyChange(position, kind, key, value, previous);
+            withPrevious.forEachHistoryOf(slot, key, history -> pending.add(new Pending(history, complete)));
+        }
+    }
+
+    private ChangePosition nextPosition(int slot) {
+        return ChangePosition.of(entries.version(), slot, ordinal++);
     }
 
     /** Returns the histories of the watches that select a key in a range of one slot, in a deterministic order. */
@@ -209,35 +262,33 @@ public final class Feeds {
                 .toList();
     }
 
-    /** Notes a change of the present command for one watch only. */
-    void changed(History history, int slot, KeyChange.Kind kind, byte[] key, byte[] value) {
-        pending.add(new Pending(
-                history, new KeyChange(ChangePosition.of(entries.version(), slot, ordinal++), kind, key, value)));
+    /** Notes for one watch only that the current command removes a key. */
+    void removed(History history, int slot, KeyChange.Kind kind, byte[] key, byte @Nullable [] previous) {
+        pending.add(new Pending(history, new KeyChange(nextPosition(slot), kind, key, NO_VALUE, previous)));
     }
 
-    /** Resets one watch, because the present command changes too many of the watched keys to record each change. */
+    /** Resets one watch, because the current command changes too many of the watched keys to record each change. */
     void restart(History history) {
-        bytes -= history.bytes;
+        bytes -= history.bytes();
         history.restartAt(ChangePosition.after(entries.version()));
         waiters.wake(history.watch);
     }
 
-    private void note(@Nullable Feed feed, int slot, KeyChange change) {
-        History history = feed == null ? null : feed.at(slot);
-        if (history != null) {
-            pending.add(new Pending(history, change));
-        }
-    }
-
-    /** After each command: stores what was noted, and drops what is too much or too old. */
+    /**
+     * Adds the noted changes to their histories, and then drops expired registrations and the changes that exceed the
+     * size limit. Must be called after each command.
+     */
     public void endCommand() {
         if (feeds.isEmpty()) {
             return;
         }
+        if (pending.size() > 1) {
+            pending.sort(Comparator.comparing(Pending::order));
+        }
         for (Pending one : pending) {
-            bytes -= one.history.bytes;
-            one.history.append(one.change);
-            bytes += one.history.bytes;
+            bytes -= one.history.bytes();
+            append(one.history, one.change);
+            bytes += one.history.bytes();
             oldestMillis = Math.min(oldestMillis, entries.now());
             waiters.wake(one.history.watch);
         }
@@ -253,15 +304,30 @@ public final class Feeds {
         publishUsage();
     }
 
-    /** Takes from the largest, so that a busy watch does not cost a quiet one its history. */
-    private void trimTo(long most) {
+    private void append(History history, KeyChange change) {
+        history.append(change);
+        if (history.hasBufferedChanges() && buffering.add(history) && buffering.size() > MAX_BUFFERING_HISTORIES) {
+            History eldest = buffering.iterator().next();
+            eldest.flush();
+            buffering.remove(eldest);
+        }
+    }
+
+    /** Stores the changes that are only on the heap. Must be called outside a batch of the store. */
+    void flush() {
+        buffering.forEach(History::flush);
+        buffering.clear();
+    }
+
+    /** Drops changes from the largest feeds, so that a busy watch cannot displace the history of a quiet watch. */
+    private void trimTo(long maxBytes) {
         List<Feed> bySize = feeds.values().stream()
                 .sorted(Comparator.comparingLong(Feed::bytes))
                 .toList();
         bytes = 0;
         for (int i = 0; i < bySize.size(); i++) {
             Feed feed = bySize.get(i);
-            feed.trimTo((most - bytes) / (bySize.size() - i));
+            feed.trimTo((maxBytes - bytes) / (bySize.size() - i));
             bytes += feed.bytes();
         }
     }
@@ -269,41 +335,47 @@ public final class Feeds {
     private void expire() {
         nextExpiryMillis = Long.MAX_VALUE;
         for (History history : histories()) {
-            if (history.untilMillis > entries.now()) {
-                nextExpiryMillis = Math.min(nextExpiryMillis, history.untilMillis);
+            if (history.expiresAtMillis > entries.now()) {
+                nextExpiryMillis = Math.min(nextExpiryMillis, history.expiresAtMillis);
             } else {
                 history.delete();
-                feedOf(history.keys).histories.remove(history.first);
+                feedOf(history.keys).histories.remove(history.firstSlot);
             }
         }
-        List.of(feeds.values(), ofKeys.values(), ofPrefixes.values())
-                .forEach(all -> all.removeIf(feed -> feed.histories.isEmpty()));
+        feeds.values().removeIf(feed -> feed.histories.isEmpty());
+        withoutPrevious.removeEmptyFeeds();
+        withPrevious.removeEmptyFeeds();
         if (feeds.isEmpty()) {
             limits.clear();
         }
         recount();
     }
 
-    /** Resets all watches: their keys change in a way that no history tells. */
+    /** Resets all watches, because their keys have changed in a way that cannot be recorded as individual changes. */
     public void restart() {
         histories().forEach(history -> history.restartAt(ChangePosition.after(entries.version())));
         recount();
         waiters.wakeAll();
     }
 
-    /** Before the shard is divided at this slot: each side gets histories of its own. */
+    /** Gives the slots below {@code slot} and the other slots separate histories, before the shard is divided there. */
     public void divideBefore(int slot) {
+        flush();
         histories().stream()
-                .filter(history -> history.first < slot && slot <= history.last)
+                .filter(history -> history.firstSlot < slot && slot <= history.lastSlot)
                 .forEach(history -> add(history.divideBefore(slot)));
-        if (histories().stream().anyMatch(history -> history.first >= slot)) {
+        if (histories().stream().anyMatch(history -> history.firstSlot >= slot)) {
             limits.copyTo(slot);
         }
     }
 
+    /**
+     * Answers a query for changes.
+     *
+     * @param version the version of the last applied command
+     */
     public SlotAnswer.Changes read(SlotQuery.Changes query, long version, long nowMillis) {
-        byte[] keys = query.keys().bytes();
-        Feed feed = query.keys().exact() ? ofKeys.get(new ByteKey(keys)) : ofPrefixes.get(keys);
+        Feed feed = indexOf(query.keys()).get(query.keys());
         return feed == null ? Feed.UNWATCHED : feed.read(query, entries.lastSlot, version, nowMillis);
     }
 
@@ -311,8 +383,11 @@ public final class Feeds {
     public CommandResult execute(HistoryCommand command) {
         if (command instanceof LimitHistory limit) {
             limit(limit);
+        } else if (command instanceof BlockWatchCommand watch) {
+            register(watch.slot(), watch.keys(), true);
         } else {
-            watch((WatchCommand) command);
+            WatchCommand watch = (WatchCommand) command;
+            register(watch.slot(), watch.keys(), false);
         }
         return new CommandResult.Done();
     }

@@ -8,169 +8,172 @@ import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The latest changes of one watch in a run of slots. It is an entry in the first of them, and each change is one in the
- * slot of its key, named by watch, position, time and size; so this index can be made of the keys alone.
+ * The registration of one watch for a range of slots, together with the recent changes in those slots. The registration
+ * is a system entry in the first slot of the range. A {@link ChangeLog} holds the changes.
  */
 final class History {
-    /** What a change costs beside its bytes: its key, and its places in the store and in the indexes. */
-    private static final int OVERHEAD_BYTES = 256;
+    /** Follows the fields of a stored registration if {@link #usesBlocks} is true. */
+    private static final byte USES_BLOCKS = 1;
 
     final UUID watch;
     final KeySelector keys;
-    final int first;
-    int last;
+    final int firstSlot;
+    int lastSlot;
 
-    /** All changes behind it are here. */
+    /** The history has every change that comes after this position. */
     ChangePosition floor;
 
-    long untilMillis;
-    long bytes;
-    private final SystemEntries entries;
-    private TreeMap<ChangePosition, byte[]> changes = new TreeMap<>();
+    /** The log time at which the registration expires. */
+    long expiresAtMillis;
 
-    History(SystemEntries entries, KeySelector keys, CursorRange range, long untilMillis) {
+    /**
+     * Whether a system entry may hold several changes, which requires cluster version 3. If false, each change is
+     * stored at once as an entry of its own, exactly as the replicas of cluster version 2 store it.
+     */
+    boolean usesBlocks;
+
+    private SystemEntries entries;
+    private ChangeLog changes;
+
+    History(SystemEntries entries, KeySelector keys, CursorRange range, long expiresAtMillis) {
         this.entries = entries;
         this.watch = Feeds.idOf(keys);
         this.keys = keys;
-        this.first = range.first();
-        this.last = range.last();
+        this.firstSlot = range.first();
+        this.lastSlot = range.last();
         this.floor = range.position();
-        this.untilMillis = untilMillis;
+        this.expiresAtMillis = expiresAtMillis;
+        this.changes = new ChangeLog(entries, watch);
     }
 
+    /** Reads a stored registration. The caller adds the stored changes with {@link #index}. */
     static History load(SystemEntries entries, byte[] key) {
-        return entries.get(key, in -> new History(entries, KeySelector.read(in), CursorRange.read(in), in.getLong()));
+        return entries.get(key, in -> {
+            History history = new History(entries, KeySelector.read(in), CursorRange.read(in), in.getLong());
+            history.usesBlocks = in.skipIf(USES_BLOCKS);
+            return history;
+        });
     }
 
-    /** Takes the place of this one, in the shard's next state. */
-    History in(SystemEntries next) {
-        History same = new History(next, keys, new CursorRange(first, last, floor), untilMillis);
-        same.changes = changes;
-        same.bytes = bytes;
-        return same;
+    /** Adds the changes that are stored under the given key. */
+    void index(byte[] blockKey) {
+        changes.add(ChangeBlock.ofKey(blockKey));
     }
 
-    /** Keeps the slots before this one, and returns a history of the others; saves both. */
+    /** Continues in the next state of the shard, whose store has taken over the entries of this history. */
+    void moveTo(SystemEntries next) {
+        entries = next;
+        changes.moveTo(next);
+    }
+
+    /** Returns the amount that the changes count toward the size limit. */
+    long bytes() {
+        return changes.bytes();
+    }
+
+    /** Keeps the slots below {@code slot}, and returns a history for the other slots. Saves both histories. */
     History divideBefore(int slot) {
-        // The lower part is the one that is copied: a merge takes many small ones off.
-        History upper = new History(entries, keys, new CursorRange(slot, last, floor), untilMillis);
+        History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);
+        upper.usesBlocks = usesBlocks;
+        // The lower part gets the new log because it is usually the smaller part: a merge takes many small ones off.
         upper.changes = changes;
-        upper.bytes = bytes;
-        changes = new TreeMap<>();
-        bytes = 0;
-        last = slot - 1;
-        for (var all = upper.changes.entrySet().iterator(); all.hasNext(); ) {
-            Map.Entry<ChangePosition, byte[]> change = all.next();
-            if (change.getKey().slot() < slot) {
-                index(change.getValue());
-                all.remove();
-            }
-        }
-        upper.bytes -= bytes;
+        changes = changes.removeSlotsBelow(slot);
+        lastSlot = slot - 1;
         upper.save();
         save();
         return upper;
     }
 
-    /** Takes over the slots that follow, with their changes. Cursors between the two floors become too old. */
+    /** Takes over the history of the following slots. Cursors between the two floors become too old. */
     void join(History next) {
-        changes.putAll(next.changes);
-        bytes += next.bytes;
-        last = next.last;
+        usesBlocks |= next.usesBlocks;
+        if (usesBlocks) {
+            changes = ChangeLog.merge(changes, next.changes);
+        } else {
+            changes.addSingleChanges(next.changes);
+        }
+        lastSlot = next.lastSlot;
         floor = floor.max(next.floor);
-        untilMillis = Math.max(untilMillis, next.untilMillis);
+        expiresAtMillis = Math.max(expiresAtMillis, next.expiresAtMillis);
         entries.remove(next.key());
         save();
     }
 
+    /** Stores the registration, and completes the preceding calls of {@link #dropOldest}. */
     void save() {
+        changes.endDropping();
         entries.put(
                 key(),
-                out -> out.put(keys).put(new CursorRange(first, last, floor)).putLong(untilMillis),
+                out -> {
+                    out.put(keys).put(new CursorRange(firstSlot, lastSlot, floor));
+                    out.putLong(expiresAtMillis);
+                    if (usesBlocks) {
+                        out.putByte(USES_BLOCKS);
+                    }
+                },
                 0);
     }
 
+    /** Removes the registration and all changes from the store. */
     void delete() {
         dropAll();
         entries.remove(key());
     }
 
     private byte[] key() {
-        return ReservedKeys.system(ReservedKeys.FEED, first, ByteWriter.encode(this::putWatch));
+        byte[] name = ByteWriter.encode(
+                out -> out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits()));
+        return ReservedKeys.system(ReservedKeys.FEED, firstSlot, name);
     }
 
-    private ByteWriter putWatch(ByteWriter out) {
-        return out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
-    }
-
-    static UUID watchOf(byte[] changeKey) {
-        ByteBuffer name = ReservedKeys.nameOf(changeKey);
-        return new UUID(name.getLong(), name.getLong());
-    }
-
-    private static int sizeOf(byte[] changeKey) {
-        ByteBuffer name = ReservedKeys.nameOf(changeKey);
-        return OVERHEAD_BYTES + name.getInt(name.limit() - Integer.BYTES);
-    }
-
+    /** Records a change of the current command. A change that is too large for a system entry resets the watch. */
     void append(KeyChange change) {
-        int size = ByteWriter.sizeOf(change);
-        ChangePosition at = change.position();
-        if (size >= CommandLimits.MAX_VALUE_BYTES) {
-            restartAt(at);
+        RecordedChange recorded = new RecordedChange(change, entries.now());
+        if (recorded.bytes() - RecordedChange.OVERHEAD_BYTES >= CommandLimits.MAX_VALUE_BYTES) {
+            restartAt(change.position());
             return;
         }
-        byte[] key = ReservedKeys.system(
-                ReservedKeys.CHANGE,
-                at.slot(),
-                ByteWriter.encode(out -> putWatch(out)
-                        .putLong(at.version())
-                        .putLong(at.ordinal())
-                        .putLong(entries.now())
-                        .putInt(size)));
-        entries.put(key, change, 0);
-        index(key);
-    }
-
-    void index(byte[] changeKey) {
-        ByteBuffer name = ReservedKeys.nameOf(changeKey);
-        name.position(name.position() + 2 * Long.BYTES);
-        changes.put(new ChangePosition(name.getLong(), name.getLong()), changeKey);
-        bytes += sizeOf(changeKey);
-    }
-
-    /** When the change was made that would be dropped next; {@link Long#MAX_VALUE} if there is none. */
-    long oldestMillis() {
-        if (changes.isEmpty()) {
-            return Long.MAX_VALUE;
+        changes.add(recorded);
+        if (!usesBlocks) {
+            changes.flush();
         }
-        ByteBuffer name = ReservedKeys.nameOf(changes.firstEntry().getValue());
-        return name.getLong(name.limit() - Integer.BYTES - Long.BYTES);
     }
 
-    /** Returns how many bytes that has freed; {@link #save} has to follow. */
-    int dropOldest() {
-        Map.Entry<ChangePosition, byte[]> oldest = changes.pollFirstEntry();
-        entries.remove(oldest.getValue());
-        int size = sizeOf(oldest.getValue());
-        bytes -= size;
-        floor = floor.max(oldest.getKey());
-        return size;
+    /** Returns whether some changes are only on the heap. */
+    boolean hasBufferedChanges() {
+        return changes.hasBufferedChanges();
+    }
+
+    /** Stores the changes that are only on the heap. */
+    void flush() {
+        changes.flush();
+    }
+
+    /** Returns the log time of the change that would be dropped next, or {@link Long#MAX_VALUE} if there is none. */
+    long oldestMillis() {
+        return changes.oldestMillis();
+    }
+
+    /**
+     * Drops the oldest change and returns the number of freed bytes. The caller must call {@link #save} afterwards.
+     *
+     * @param excessBytes the amount that the caller is going to drop from this history in any case; this call may drop
+     *     several changes up to that amount
+     */
+    long dropOldest(long excessBytes) {
+        long before = changes.bytes();
+        floor = floor.max(changes.dropOldest(excessBytes));
+        return before - changes.bytes();
     }
 
     /** Drops the changes that were made at or before the given log time. */
     void dropUpTo(long millis) {
         if (oldestMillis() <= millis) {
             while (oldestMillis() <= millis) {
-                dropOldest();
+                dropOldest(0);
             }
             save();
         }
@@ -178,41 +181,24 @@ final class History {
 
     private void dropAll() {
         while (!changes.isEmpty()) {
-            dropOldest();
+            dropOldest(Long.MAX_VALUE);
         }
     }
 
-    /** Whoever has not seen all up to {@code position} has missed something. */
+    /** Drops all changes, so that every subscriber whose cursor is before {@code position} is reset. */
     void restartAt(ChangePosition position) {
         dropAll();
         floor = floor.max(position);
         save();
     }
 
+    /** Returns the position after which all future changes come, and no past change. */
     ChangePosition head() {
-        return changes.isEmpty() ? floor : floor.max(changes.lastKey());
+        return changes.isEmpty() ? floor : floor.max(changes.newestPosition());
     }
 
-    /**
-     * About {@code mostBytes} of the changes behind a range within these slots; behind the last one the cursor is
-     * {@code end}.
-     */
-    SlotAnswer.Changes.Part read(CursorRange range, ChangePosition end, long mostBytes) {
-        List<KeyChange> found = new ArrayList<>();
-        long left = mostBytes;
-        ChangePosition reached = range.position();
-        for (Map.Entry<ChangePosition, byte[]> change :
-                changes.tailMap(reached, false).entrySet()) {
-            if (left <= 0) {
-                return new SlotAnswer.Changes.Part(found, new CursorRange(range.first(), range.last(), reached));
-            }
-            int slot = change.getKey().slot();
-            if (slot >= range.first() && slot <= range.last()) {
-                found.add(entries.get(change.getValue(), KeyChange::read));
-                left -= sizeOf(change.getValue());
-            }
-            reached = change.getKey();
-        }
-        return new SlotAnswer.Changes.Part(found, new CursorRange(range.first(), range.last(), end.max(reached)));
+    /** See {@link ChangeLog#read}. */
+    SlotAnswer.Changes.Part read(CursorRange range, ChangePosition end, long maxBytes) {
+        return changes.read(range, end, maxBytes);
     }
 }

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Values by prefix. Finding those of a key takes a few searches, however many there are. */
+/** Maps prefixes to values. Finding all prefixes of a key takes a few searches, however large the map is. */
 final class PrefixIndex<T> {
     private final TreeMap<byte[], T> sorted = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -20,12 +20,12 @@ final class PrefixIndex<T> {
         return sorted.get(prefix);
     }
 
-    /** A view, from which one may remove. */
+    /** Returns a view of the values that supports removal. */
     Collection<T> values() {
         return sorted.values();
     }
 
-    /** Those of all prefixes that {@code key} begins with, the longest first. */
+    /** Passes the value of each prefix of {@code key} to {@code action}, starting with the longest prefix. */
     void forEachOf(byte[] key, Consumer<T> action) {
         Map.Entry<byte[], T> candidate = sorted.floorEntry(key);
         while (candidate != null) {
@@ -35,7 +35,7 @@ final class PrefixIndex<T> {
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {
-                // A longer prefix of the key would have sorted behind the candidate.
+                // A longer prefix of the key would have been sorted after the candidate.
                 candidate = sorted.floorEntry(Arrays.copyOf(key, common));
             }
         }

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -26,10 +27,12 @@ final class RangeRemoval {
     /** The maximum total length of the keys that one command reads for the events of all watches. */
     private static final int MAX_KEY_BYTES = 4 << 20;
 
-    private static final int BATCH_KEYS = 64;
-    private static final byte[] NO_VALUE = {};
+    /** The maximum total length of the values that one command reads for the watches that report previous values. */
+    private static final int MAX_VALUE_BYTES = 4 << 20;
 
-    private record Removed(byte[] key, KeyChange.Kind kind) {}
+    private static final int BATCH_KEYS = 64;
+
+    private record Removed(byte[] key, KeyChange.Kind kind, byte @Nullable [] previous) {}
 
     private final ServiceState system;
     private final ShardStore store;
@@ -38,6 +41,7 @@ final class RangeRemoval {
     private final long nowMillis;
     private int eventsLeft = MAX_EVENTS;
     private long keyBytesLeft = MAX_KEY_BYTES;
+    private long valueBytesLeft = MAX_VALUE_BYTES;
 
     RangeRemoval(ServiceState system, ShardStore store, int slot, KeyInterval keys) {
         this.system = system;
@@ -65,17 +69,18 @@ final class RangeRemoval {
 
     private void inform(History history) {
         KeyInterval watched = keys.intersect(KeyRanges.selected(history.keys));
-        List<Removed> events = store.<@Nullable List<Removed>>read(slot, reader -> eventsOf(reader, watched));
+        List<Removed> events = store.<@Nullable List<Removed>>read(
+                slot, reader -> eventsOf(reader, watched, history.keys.previousValues()));
         if (events == null) {
             system.feeds.restart(history);
             return;
         }
         eventsLeft -= events.size();
-        events.forEach(event -> system.feeds.changed(history, slot, event.kind, event.key, NO_VALUE));
+        events.forEach(event -> system.feeds.removed(history, slot, event.kind, event.key, event.previous));
     }
 
     /** Returns null if the events would exceed a limit. */
-    private @Nullable List<Removed> eventsOf(SlotReader reader, KeyInterval watched) {
+    private @Nullable List<Removed> eventsOf(SlotReader reader, KeyInterval watched, boolean previousValues) {
         long count = reader.count(watched);
         if (count > Math.min(MAX_EVENTS_PER_WATCH, eventsLeft)) {
             return null;
@@ -84,10 +89,17 @@ final class RangeRemoval {
         KeyInterval rest = watched;
         while (events.size() < count && keyBytesLeft > 0) {
             for (byte[] key : reader.keys(rest, false, BATCH_KEYS)) {
-                long expiresAtMillis =
-                        Objects.requireNonNull(reader.describe(key)).expiresAtMillis();
-                boolean expired = Timed.isExpired(expiresAtMillis, nowMillis);
-                events.add(new Removed(key, expired ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE));
+                EntryInfo entry = Objects.requireNonNull(reader.describe(key));
+                byte[] previous = null;
+                if (previousValues) {
+                    if (entry.valueLength() > valueBytesLeft) {
+                        return null;
+                    }
+                    valueBytesLeft -= entry.valueLength();
+                    previous = Objects.requireNonNull(reader.get(key)).value();
+                }
+                boolean expired = Timed.isExpired(entry.expiresAtMillis(), nowMillis);
+                events.add(new Removed(key, expired ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, previous));
                 keyBytesLeft -= key.length;
             }
             rest = rest.after(events.get(events.size() - 1).key);

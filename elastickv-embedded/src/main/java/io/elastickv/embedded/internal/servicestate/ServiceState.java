@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
@@ -8,7 +9,10 @@ import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import org.jspecify.annotations.Nullable;
 
-/** All that a shard keeps beside its callers' entries, and the way to change those so that it hears of it. */
+/**
+ * The state of a shard's watches, locks and transactions. Commands change the application's entries through this class,
+ * so that watches and transactions are notified. Only the apply thread may use this class.
+ */
 public final class ServiceState {
     private static final byte[] NO_VALUE = {};
 
@@ -23,10 +27,10 @@ public final class ServiceState {
     private final ShardStore store;
 
     /**
-     * Reads what the store has in these slots, which may be none.
+     * Reads the state of the given slots from the store. The range of slots may be empty.
      *
-     * @param before the shard's state before, if any: the histories of watches are too large to be read for each piece
-     *     of a merge
+     * @param before the shard's previous state, or null; its watch histories are taken over, because they are too large
+     *     to be read again for each step of a merge
      */
     public ServiceState(ShardStore store, int firstSlot, int lastSlot, @Nullable ServiceState before) {
         this.store = store;
@@ -39,12 +43,24 @@ public final class ServiceState {
 
     /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
-        // Only a watch needs to know about the old entry, so an unwatched write does not read it.
-        if (!feeds.isEmpty() && store.read(slot, reader -> hasExpired(reader, key))) {
-            feeds.changed(slot, KeyChange.Kind.EXPIRE, key, NO_VALUE);
+        if (feeds.isEmpty()) {
+            // Only a watch needs to know about the old entry, so a shard without watches does not read it.
+            store.put(slot, key, value, version, expiresAtMillis);
+            return;
+        }
+        byte[] previous = previousValue(slot, key);
+        if (store.read(slot, reader -> hasExpired(reader, key))) {
+            feeds.changed(slot, KeyChange.Kind.EXPIRE, key, NO_VALUE, previous);
+            previous = null;
         }
         store.put(slot, key, value, version, expiresAtMillis);
-        feeds.changed(slot, KeyChange.Kind.PUT, key, value);
+        feeds.changed(slot, KeyChange.Kind.PUT, key, value, previous);
+    }
+
+    /** Returns the stored value of a key if a watch needs that value, and null otherwise. */
+    private byte @Nullable [] previousValue(int slot, byte[] key) {
+        StoredValue entry = feeds.needsPreviousValue(slot, key) ? store.get(slot, key) : null;
+        return entry == null ? null : entry.value();
     }
 
     private boolean hasExpired(SlotReader slot, byte[] key) {
@@ -52,12 +68,14 @@ public final class ServiceState {
         return entry != null && hadExpired(entry.expiresAtMillis());
     }
 
-    /** As {@link ShardStore#remove}. */
+    /** Removes an entry like {@link ShardStore#remove}, and records the change for watches and transactions. */
     public long remove(int slot, byte[] key) {
+        byte[] previous = previousValue(slot, key);
         long old = store.remove(slot, key);
         if (old != ShardStore.ABSENT) {
             removals.removed(key, entries.version());
-            feeds.changed(slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE);
+            feeds.changed(
+                    slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE, previous);
         }
         return old;
     }
@@ -75,7 +93,20 @@ public final class ServiceState {
         return new RangeRemoval(this, store, slot, keys).run();
     }
 
-    /** Removes all of the callers' entries; locks stay. */
+    /**
+     * Writes the state that is only on the heap to the store. Must be called between commands, before the store is
+     * captured or a new state is read from the store.
+     */
+    public void flush() {
+        try {
+            feeds.flush();
+        } catch (RuntimeException | Error e) {
+            store.fail(e);
+            throw e;
+        }
+    }
+
+    /** Removes all of the application's entries. Locks are kept. */
     public void clear() {
         feeds.restart();
         removals.forget();

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Queries that wait on this replica for something to happen. They are told in the middle of a command, so they only
- * note it.
+ * The queries that wait on this replica for a change, grouped by the subject that they wait for. A waiter is notified
+ * while a command is being applied, so the waiter must not read the state. It should only schedule its work.
  */
 public final class Waiters {
     private final Map<Object, Set<Runnable>> waiting = new HashMap<>();
 
-    /** Returns what ends the wait. */
+    /** Registers a waiter that is notified at most once. Returns an action that cancels the registration. */
     public Runnable add(Object subject, Runnable waiter) {
         Set<Runnable> others = waiting.computeIfAbsent(subject, any -> new LinkedHashSet<>());
         others.add(waiter);

@@ -191,6 +191,7 @@ final class OwnershipExecutor {
             return new CommandResult.WrongShard(present.epoch);
         }
         receiver.discardCopy(present);
+        present.system.flush();
         machine.replaceState(new AppliedState(
                 raise.epoch(),
                 present.owned,
@@ -222,6 +223,7 @@ final class OwnershipExecutor {
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);
+        present.system.flush();
         AppliedState next = new AppliedState(
                 present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given, null);
         next.arriving = present.arriving;

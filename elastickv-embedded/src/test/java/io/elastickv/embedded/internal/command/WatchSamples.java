@@ -10,6 +10,12 @@ final class WatchSamples {
     private WatchSamples() {}
 
     static List<Encodable> all() {
-        return List.of(new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(Samples.RANGE), true));
+        KeyChange withPrevious = new KeyChange(Samples.RANGE.position(), KeyChange.Kind.PUT, b("k"), b("v"), b("w"));
+        return List.of(
+                new SlotQuery.Changes(new KeySelector(b("k"), true), List.of(Samples.RANGE), true),
+                new BlockWatchCommand(5, new KeySelector(b("p"), false, true)),
+                new SlotAnswer.Changes(
+                        SlotAnswer.Changes.Status.NEWS,
+                        List.of(new SlotAnswer.Changes.Part(List.of(withPrevious), Samples.RANGE))));
     }
 }

@@ -1,0 +1,116 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Describes a system entry that holds consecutive changes from the history of a watch. The entry is in the slot of its
+ * first change. The entry's key contains all components of this record, so a history can be indexed without reading any
+ * values.
+ *
+ * <p>A block with a single change has the format of cluster version 2. A block with several changes has a longer key,
+ * and requires cluster version 3.
+ *
+ * @param key the key of the system entry
+ * @param first the position of the first change
+ * @param last the position of the last change
+ * @param lowestSlot the lowest slot of any change
+ * @param highestSlot the highest slot of any change
+ * @param firstMillis the log time of the first change
+ * @param bytes the sum of {@link RecordedChange#bytes} over all changes
+ */
+record ChangeBlock(
+        byte[] key,
+        ChangePosition first,
+        ChangePosition last,
+        int lowestSlot,
+        int highestSlot,
+        long firstMillis,
+        int bytes) {
+
+    /** The smallest size of an encoded change and its time. */
+    private static final int MIN_CHANGE_BYTES = 6;
+
+    /** Returns the block that is stored under a key. */
+    static ChangeBlock ofKey(byte[] key) {
+        ByteBuffer name = ReservedKeys.nameOf(key);
+        name.position(name.position() + 2 * Long.BYTES);
+        ChangePosition first = new ChangePosition(name.getLong(), name.getLong());
+        long millis = name.getLong();
+        int bytes = RecordedChange.OVERHEAD_BYTES + name.getInt();
+        if (!name.hasRemaining()) {
+            return new ChangeBlock(key, first, first, first.slot(), first.slot(), millis, bytes);
+        }
+        ChangePosition last = new ChangePosition(name.getLong(), name.getLong());
+        return new ChangeBlock(key, first, last, name.getShort(), name.getShort(), millis, bytes);
+    }
+
+    /** Returns the ID of the watch that the block with the given key belongs to. */
+    static UUID watchOf(byte[] key) {
+        ByteBuffer name = ReservedKeys.nameOf(key);
+        return new UUID(name.getLong(), name.getLong());
+    }
+
+    /** Stores one or more changes, which must be ordered by position, as a new block. */
+    static ChangeBlock write(SystemEntries entries, UUID watch, List<RecordedChange> changes) {
+        RecordedChange first = changes.get(0);
+        byte[] key = ReservedKeys.system(ReservedKeys.CHANGE, first.position().slot(), nameOf(watch, changes));
+        if (changes.size() == 1) {
+            entries.put(key, first.change(), 0);
+        } else {
+            entries.put(
+                    key,
+                    out -> out.putVarint(changes.size())
+                            .putEach(
+                                    changes,
+                                    one -> out.putZigzag(one.millis() - first.millis())
+                                            .put(one.change())),
+                    0);
+        }
+        return ofKey(key);
+    }
+
+    private static byte[] nameOf(UUID watch, List<RecordedChange> changes) {
+        RecordedChange first = changes.get(0);
+        ChangePosition last = changes.get(changes.size() - 1).position();
+        return ByteWriter.encode(out -> {
+            int bytes = 0;
+            int lowestSlot = Integer.MAX_VALUE;
+            int highestSlot = 0;
+            for (RecordedChange change : changes) {
+                bytes += change.bytes();
+                lowestSlot = Math.min(lowestSlot, change.position().slot());
+                highestSlot = Math.max(highestSlot, change.position().slot());
+            }
+            out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
+            out.putLong(first.position().version()).putLong(first.position().ordinal());
+            out.putLong(first.millis()).putInt(bytes - RecordedChange.OVERHEAD_BYTES);
+            if (changes.size() > 1) {
+                out.putLong(last.version()).putLong(last.ordinal());
+                out.putShort(lowestSlot).putShort(highestSlot);
+            }
+        });
+    }
+
+    boolean hasOneChange() {
+        return first.equals(last);
+    }
+
+    /** Reads the changes from the store. */
+    List<RecordedChange> read(SystemEntries entries) {
+        if (hasOneChange()) {
+            return List.of(new RecordedChange(entries.get(key, KeyChange::read), firstMillis, bytes));
+        }
+        return entries.get(
+                key,
+                in -> in.getList(in.getCount(MIN_CHANGE_BYTES), () -> {
+                    long millis = firstMillis + in.getZigzag();
+                    return new RecordedChange(KeyChange.read(in), millis);
+                }));
+    }
+}

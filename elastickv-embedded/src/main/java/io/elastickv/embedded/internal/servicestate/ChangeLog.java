@@ -1,0 +1,283 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.command.ChangePosition;
+import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.SlotAnswer.Changes.Part;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * The changes of a {@link History}, ordered by position.
+ *
+ * <p>Inserting a system entry and removing it again costs more than the write that caused the change. New changes are
+ * therefore collected in a buffer on the heap, and stored together as one {@link ChangeBlock}. The buffer must be
+ * flushed before the store is captured or its slots are handed to another shard.
+ *
+ * <p>Replicas take checkpoints at different times, so they divide the same changes into different blocks. For that
+ * reason, no result of this class may depend on where blocks begin and end (ADR 0046).
+ */
+final class ChangeLog {
+    /** The largest {@link ChangeBlock#bytes} of a block that has more than one change. */
+    private static final int BLOCK_BYTES = 32 << 10;
+
+    private final UUID watch;
+    private SystemEntries entries;
+
+    /** The remaining changes of the oldest block while that block is being taken apart. Empty between commands. */
+    private final Deque<RecordedChange> unpacked = new ArrayDeque<>(0);
+
+    /** The stored blocks by their first positions. The positions of two blocks never overlap. */
+    private final TreeMap<ChangePosition, ChangeBlock> blocks = new TreeMap<>();
+
+    /** The newest changes, which are not stored yet. */
+    private List<RecordedChange> buffer = new ArrayList<>();
+
+    private int bufferBytes;
+    private long bytes;
+
+    ChangeLog(SystemEntries entries, UUID watch) {
+        this.entries = entries;
+        this.watch = watch;
+    }
+
+    /** Continues in the next state of the shard, whose store has taken over the blocks. */
+    void moveTo(SystemEntries next) {
+        entries = next;
+    }
+
+    /** Returns the sum of {@link RecordedChange#bytes} over all changes. */
+    long bytes() {
+        return bytes;
+    }
+
+    boolean isEmpty() {
+        return bytes == 0;
+    }
+
+    boolean hasBufferedChanges() {
+        return !buffer.isEmpty();
+    }
+
+    /** Adds a change to the buffer. The change must come after the changes that are already in the buffer. */
+    void add(RecordedChange change) {
+        if (bufferBytes + change.bytes() > BLOCK_BYTES) {
+            flush();
+        }
+        buffer.add(change);
+        bufferBytes += change.bytes();
+        bytes += change.bytes();
+        if (bufferBytes >= BLOCK_BYTES) {
+            flush();
+        }
+    }
+
+    /** Adds a block that is already stored. */
+    void add(ChangeBlock block) {
+        flush();
+        blocks.put(block.first(), block);
+        bytes += block.bytes();
+    }
+
+    /** Stores the changes in the buffer. */
+    void flush() {
+        if (!buffer.isEmpty()) {
+            store(buffer);
+            buffer = new ArrayList<>();
+            bufferBytes = 0;
+        }
+    }
+
+    private void store(List<RecordedChange> changes) {
+        ChangeBlock block = ChangeBlock.write(entries, watch, changes);
+        blocks.put(block.first(), block);
+    }
+
+    /** Returns the position of the newest change. The log must not be empty. */
+    ChangePosition newestPosition() {
+        return buffer.isEmpty()
+                ? blocks.lastEntry().getValue().last()
+                : buffer.get(buffer.size() - 1).position();
+    }
+
+    /** Returns the log time of the change with the lowest position, or {@link Long#MAX_VALUE} if there is none. */
+    long oldestMillis() {
+        if (!unpacked.isEmpty()) {
+            return unpacked.element().millis();
+        } else if (!blocks.isEmpty()) {
+            return oldestBlock().firstMillis();
+        }
+        return buffer.isEmpty() ? Long.MAX_VALUE : buffer.get(0).millis();
+    }
+
+    private ChangeBlock oldestBlock() {
+        return blocks.firstEntry().getValue();
+    }
+
+    /**
+     * Drops the oldest change, and returns the position of the last dropped change. The log must not be empty, and
+     * {@link #endDropping} must be called before the command ends.
+     *
+     * @param excessBytes the amount that the caller is going to drop from this log in any case; a block of at most this
+     *     size is dropped as a whole, without being read
+     */
+    ChangePosition dropOldest(long excessBytes) {
+        if (unpacked.isEmpty() && !blocks.isEmpty()) {
+            ChangeBlock block = oldestBlock();
+            if (block.hasOneChange() || block.bytes() <= excessBytes) {
+                detach(block);
+                entries.remove(block.key());
+                return block.last();
+            }
+        }
+        return takeOldest().position();
+    }
+
+    /** Stores the remaining changes of a block that was dropped in part. */
+    void endDropping() {
+        if (!unpacked.isEmpty()) {
+            store(List.copyOf(unpacked));
+            unpacked.clear();
+        }
+    }
+
+    private RecordedChange takeOldest() {
+        if (unpacked.isEmpty() && blocks.isEmpty()) {
+            unpacked.addAll(buffer);
+            buffer.clear();
+            bufferBytes = 0;
+        } else if (unpacked.isEmpty()) {
+            ChangeBlock block = blocks.pollFirstEntry().getValue();
+            unpacked.addAll(block.read(entries));
+            entries.remove(block.key());
+        }
+        bytes -= unpacked.element().bytes();
+        return unpacked.remove();
+    }
+
+    /** Removes a block from this log, but not from the store. */
+    private ChangeBlock detach(ChangeBlock block) {
+        blocks.remove(block.first());
+        bytes -= block.bytes();
+        return block;
+    }
+
+    /** Moves the changes in the slots below {@code slot} to a new log. Both logs are flushed afterwards. */
+    ChangeLog removeSlotsBelow(int slot) {
+        flush();
+        ChangeLog lower = new ChangeLog(entries, watch);
+        for (ChangeBlock block : List.copyOf(blocks.values())) {
+            if (block.lowestSlot() >= slot) {
+                flush();
+            } else if (block.highestSlot() < slot) {
+                lower.add(detach(block));
+            } else {
+                List<RecordedChange> changes = detach(block).read(entries);
+                entries.remove(block.key());
+                changes.forEach(change -> (change.position().slot() < slot ? lower : this).add(change));
+            }
+        }
+        flush();
+        lower.flush();
+        return lower;
+    }
+
+    /** Takes over the changes of a log that has only blocks of one change, as this log has. */
+    void addSingleChanges(ChangeLog other) {
+        other.blocks.values().forEach(this::add);
+    }
+
+    /**
+     * Moves the changes of two logs to a new, flushed log. Only the blocks whose positions overlap are rewritten, and
+     * only one block of each log is on the heap at a time.
+     */
+    static ChangeLog merge(ChangeLog one, ChangeLog other) {
+        one.flush();
+        other.flush();
+        ChangeLog merged = new ChangeLog(one.entries, one.watch);
+        while (!one.isEmpty() || !other.isEmpty()) {
+            ChangeLog earlier = one.oldestPosition().compareTo(other.oldestPosition()) < 0 ? one : other;
+            ChangePosition limit = (earlier == one ? other : one).oldestPosition();
+            if (earlier.unpacked.isEmpty() && earlier.oldestBlock().last().compareTo(limit) < 0) {
+                merged.add(earlier.detach(earlier.oldestBlock()));
+            } else {
+                merged.add(earlier.takeOldest());
+            }
+        }
+        merged.flush();
+        return merged;
+    }
+
+    /** Returns the lowest position of a flushed log, or a position after all changes if the log is empty. */
+    private ChangePosition oldestPosition() {
+        if (isEmpty()) {
+            return ChangePosition.after(Long.MAX_VALUE);
+        }
+        return unpacked.isEmpty() ? blocks.firstKey() : unpacked.element().position();
+    }
+
+    /**
+     * Reads the changes in the slots of {@code range} that come after the position of {@code range}.
+     *
+     * @param end the position that the result reports if no more changes remain
+     * @param maxBytes the read ends with the change that reaches this size
+     */
+    Part read(CursorRange range, ChangePosition end, long maxBytes) {
+        Reader reader = new Reader(range, maxBytes);
+        ChangePosition start = Objects.requireNonNullElse(blocks.floorKey(range.position()), range.position());
+        for (ChangeBlock block : blocks.tailMap(start, true).values()) {
+            boolean isWanted = block.last().compareTo(range.position()) > 0
+                    && block.highestSlot() >= range.first()
+                    && block.lowestSlot() <= range.last();
+            if (isWanted && (reader.isFull() || !reader.addAll(block.read(entries)))) {
+                return reader.partUpTo(reader.reached);
+            }
+        }
+        return reader.partUpTo(reader.addAll(buffer) ? end.max(reader.reached) : reader.reached);
+    }
+
+    /** Collects the changes for one part of a response. */
+    private static final class Reader {
+        private final CursorRange range;
+        private final List<KeyChange> found = new ArrayList<>();
+        private long bytesLeft;
+        private ChangePosition reached;
+
+        Reader(CursorRange range, long maxBytes) {
+            this.range = range;
+            this.bytesLeft = maxBytes;
+            this.reached = range.position();
+        }
+
+        boolean isFull() {
+            return bytesLeft <= 0;
+        }
+
+        /** Adds the wanted changes. Returns false if the part has no room for all of them. */
+        boolean addAll(List<RecordedChange> changes) {
+            for (RecordedChange change : changes) {
+                ChangePosition position = change.position();
+                if (position.compareTo(reached) > 0
+                        && position.slot() >= range.first()
+                        && position.slot() <= range.last()) {
+                    if (isFull()) {
+                        return false;
+                    }
+                    found.add(change.change());
+                    bytesLeft -= change.bytes();
+                    reached = position;
+                }
+            }
+            return true;
+        }
+
+        Part partUpTo(ChangePosition position) {
+            return new Part(found, new CursorRange(range.first(), range.last(), position));
+        }
+    }
+}
