@@ -119,6 +119,9 @@ public sealed interface Precondition extends Encodable {
      */
     sealed interface OnRange extends Precondition {
         KeyBounds keys();
+
+        /** Returns the earliest expiry time of the entries that were read in the range, or 0 if there is none. */
+        long expiresAtMillis();
     }
 
     /**
@@ -127,20 +130,24 @@ public sealed interface Precondition extends Encodable {
      *
      * @param count the number of entries that have not expired
      * @param newestVersion the highest version of those entries, or 0 if there are none
+     * @param expiresAtMillis the earliest expiry time of those entries, or 0 if none of them expires
      * @param expiryChecksum a checksum of the entries' expiry times, which can change without a new version
      */
-    record RangeUnchanged(KeyBounds keys, int count, long newestVersion, long expiryChecksum) implements OnRange {
+    record RangeUnchanged(KeyBounds keys, int count, long newestVersion, long expiresAtMillis, long expiryChecksum)
+            implements OnRange {
 
         /** Returns the condition for a range without entries. */
         public static RangeUnchanged empty(KeyBounds keys) {
-            return new RangeUnchanged(keys, 0, 0, 0);
+            return new RangeUnchanged(keys, 0, 0, 0, 0);
         }
 
         /** Returns the condition for this range with one more entry. The order of the entries does not matter. */
-        public RangeUnchanged with(byte[] key, long version, long expiresAtMillis) {
+        public RangeUnchanged with(byte[] key, long version, long expiry) {
             long weight = Arrays.hashCode(key) * 0x9E3779B97F4A7C15L;
-            long checksum = expiryChecksum + expiresAtMillis * ((weight ^ (weight >>> 29)) | 1);
-            return new RangeUnchanged(keys, count + 1, Math.max(newestVersion, version), checksum);
+            long checksum = expiryChecksum + expiry * ((weight ^ (weight >>> 29)) | 1);
+            long earliest =
+                    expiry != 0 && (expiresAtMillis == 0 || expiry < expiresAtMillis) ? expiry : expiresAtMillis;
+            return new RangeUnchanged(keys, count + 1, Math.max(newestVersion, version), earliest, checksum);
         }
 
         @Override
@@ -150,12 +157,18 @@ public sealed interface Precondition extends Encodable {
 
         @Override
         public void writeBody(ByteWriter out) {
-            out.put(keys).putVarint(count).putVarint(newestVersion).putLong(expiryChecksum);
+            out.put(keys).putVarint(count).putVarint(newestVersion);
+            out.putVarint(expiresAtMillis).putLong(expiryChecksum);
         }
     }
 
     /** Always true. A transaction prepares this condition to lock a range before the transaction reads the range. */
     record RangeLocked(KeyBounds keys) implements OnRange {
+        @Override
+        public long expiresAtMillis() {
+            return 0;
+        }
+
         @Override
         public int type() {
             return 8;
@@ -179,7 +192,12 @@ public sealed interface Precondition extends Encodable {
             case 5 -> new Unchanged(in.getVarint(), in.getVarint());
             case 6 -> new Held(in.getVarint());
             case 7 ->
-                new RangeUnchanged(KeyBounds.read(in), in.getVarint(Integer.MAX_VALUE), in.getVarint(), in.getLong());
+                new RangeUnchanged(
+                        KeyBounds.read(in),
+                        in.getVarint(Integer.MAX_VALUE),
+                        in.getVarint(),
+                        in.getVarint(),
+                        in.getLong());
             case 8 -> new RangeLocked(KeyBounds.read(in));
             default -> throw new MalformedMessageException("unknown precondition type " + type);
         };

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -9,7 +8,6 @@ import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Answers the queries of transactions. Must be used on the apply thread. */
 final class TransactionQueries {
@@ -18,11 +16,6 @@ final class TransactionQueries {
 
     static QueryResult answer(AppliedState state, TransactionQuery asked, long version, long now) {
         TransactionQuery.Observe query = (TransactionQuery.Observe) asked;
-        Optional<Blocker> waitedFor =
-                query.yields() ? state.system.intents.writers.of(query.keys(), now) : Optional.empty();
-        if (waitedFor.isPresent()) {
-            return new QueryResult.Blocked(waitedFor.get());
-        }
         QueryResult read = state.queries.execute(new Query.GetMany(query.keys()), now, true);
         if (!(read instanceof QueryResult.Values found)) {
             return read;
