@@ -5,13 +5,13 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.servicestate.CommitRecord;
 import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.servicestate.Leases;
+import io.elastickv.embedded.internal.servicestate.PendingWrites;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,8 +26,7 @@ import java.util.Set;
  * those, the records of transactions are read to find out which transactions had committed.
  *
  * <p>The backup may have been taken after a transaction committed but before its writes were applied to all slots. To
- * return the whole transaction, this class replaces the file's entries for the affected keys with the writes that the
- * transaction had prepared.
+ * return the whole transaction, this class applies the writes that the transaction had prepared to the file's entries.
  */
 final class BackupContents {
     /** Receives the entries. The visitor takes ownership of the arrays. */
@@ -35,12 +34,10 @@ final class BackupContents {
         void entry(byte[] key, byte[] value, long expiresAtMillis);
     }
 
-    private record Write(Command.Step step, long millis) {}
-
     private final NodeFiles files;
     private final Path file;
     private final BackupInfo info;
-    private final Map<Bytes, Write> unfinished = new HashMap<>();
+    private final Map<Bytes, PendingWrites> unfinished = new HashMap<>();
     private long millisAboveTokens;
 
     /** Reads the whole file, which also verifies it. */
@@ -61,10 +58,14 @@ final class BackupContents {
         });
         for (Intent intent : intents) {
             if (committed.contains(intent.id())) {
-                intent.batch()
-                        .steps()
-                        .forEach(
-                                step -> unfinished.put(UnsafeBytes.wrap(step.key()), new Write(step, intent.millis())));
+                for (Command.Step step : intent.batch().steps()) {
+                    if (!(step instanceof Command.Get) && !ReservedKeys.isSystem(step.key())) {
+                        unfinished
+                                .computeIfAbsent(
+                                        UnsafeBytes.wrap(step.key()), key -> new PendingWrites(intent.millis()))
+                                .add(step);
+                    }
+                }
             }
         }
     }
@@ -105,26 +106,21 @@ final class BackupContents {
      * twice. Both visits then have the same value.
      */
     void forEach(Visitor visitor) {
-
+        Map<Bytes, PendingWrites> unvisited = new HashMap<>(unfinished);
         BackupInfo again = read((key, value, expiresAtMillis) -> {
-            if (!unfinished.containsKey(UnsafeBytes.wrap(key)) && !ReservedKeys.isSystem(key)) {
+            PendingWrites writes = unfinished.get(UnsafeBytes.wrap(key));
+            if (writes != null) {
+                unvisited.remove(UnsafeBytes.wrap(key));
+                writes.visitResult(value, expiresAtMillis, visitor::entry);
+            } else if (!ReservedKeys.isSystem(key)) {
                 visitor.entry(key, value, expiresAtMillis);
             }
         });
-        unfinished.values().forEach(write -> finish(write, visitor));
+        unvisited.values().forEach(writes -> writes.visitResult(null, 0, visitor::entry));
         if (!again.equals(info)) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.DAMAGED,
                     "file " + file + ": the file changed while it was being read");
-        }
-    }
-
-    private static void finish(Write write, Visitor visitor) {
-        if (write.step instanceof Command.Put put) {
-            long expiresAtMillis = ExpiryChange.timeAfter(put.expiry(), 0, write.millis);
-            if (expiresAtMillis != ExpiryChange.EXPIRED_ALREADY) {
-                visitor.entry(put.key(), put.value(), expiresAtMillis);
-            }
         }
     }
 }

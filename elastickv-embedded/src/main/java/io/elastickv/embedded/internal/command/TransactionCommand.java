@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps of a two-phase commit (ADR 0031).
  *
- * <p>{@link Prepare}, {@link Commit}, {@link Finish} and {@link Forget} address one slot each, and are sent only while
- * cluster version 2 is active. Version 3 replaces them with commands that address several slots of a shard.
+ * <p>{@link Prepare}, {@link Commit} and {@link Finish} address one slot each, and are needed while cluster version 2
+ * is active. Version 3 adds {@link Heartbeat} and the commands that address several slots of a shard.
  */
 public sealed interface TransactionCommand extends Command.OnSlot {
     /** Returns the transaction that the command belongs to, or null if the command is about several transactions. */

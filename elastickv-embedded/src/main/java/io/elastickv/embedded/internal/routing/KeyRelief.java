@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.shard.MeterReading;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -115,6 +116,15 @@ final class KeyRelief {
             return takeAny(all.keys(), nowNanos);
         } else if (command instanceof Command.AtomicBatch batch) {
             return takeAny(batch.steps().stream().map(Command.Step::key).toList(), nowNanos);
+        } else if (command instanceof TransactionCommand.CommitSlots commit
+                && commit.preparedSlots().isEmpty()) {
+            // A commit with prepared slots is never delayed, because the commit holds locks.
+            return takeAny(
+                    commit.parts().stream()
+                            .flatMap(part -> part.batch().steps().stream())
+                            .map(Command.Step::key)
+                            .toList(),
+                    nowNanos);
         }
         return true; // the library's own
     }

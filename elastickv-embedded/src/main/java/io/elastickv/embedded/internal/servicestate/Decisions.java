@@ -21,7 +21,7 @@ public final class Decisions {
         this.entries = entries;
         for (byte[] key : entries.keys(ReservedKeys.COMMIT)) {
             CommitRecord commit = entries.get(key, CommitRecord::read);
-            commits.put(commit.id(), new Unfinished(commit, new Liveness(commit.millis())));
+            commits.put(commit.id(), new Unfinished(commit, Liveness.ofCommit(commit.millis())));
         }
     }
 
@@ -49,7 +49,7 @@ public final class Decisions {
     public void commit(TransactionId id, List<Integer> slots) {
         CommitRecord commit = new CommitRecord(id, slots, entries.now());
         entries.put(keyOf(ReservedKeys.COMMIT, id), commit, 0);
-        commits.put(id, new Unfinished(commit, new Liveness(commit.millis())));
+        commits.put(id, new Unfinished(commit, Liveness.ofCommit(commit.millis())));
     }
 
     public void forget(TransactionId id) {

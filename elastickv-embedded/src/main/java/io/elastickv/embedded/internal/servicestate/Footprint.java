@@ -121,10 +121,12 @@ public record Footprint(
         List<Range> ranges = new ArrayList<>();
         for (Command.AtomicBatch batch : batches) {
             for (Command.Requirement required : batch.requirements()) {
-                long expiry = required.condition() instanceof Precondition.Unchanged seen ? seen.expiresAtMillis() : 0;
+                long expiry = expiryOf(required);
                 if (required.condition() instanceof Precondition.OnRange range) {
-                    ranges.add(
-                            new Range(KeySlot.of(required.key()), KeyRanges.accessible(range.keys()), Access.SHARED));
+                    ranges.add(new Range(
+                            KeySlot.of(required.key()),
+                            KeyRanges.accessible(range.keys()),
+                            new Access(false, range.expiresAtMillis())));
                 } else if (legacy) {
                     keys.put(new ByteKey(required.key()), Access.of(expiry != 0));
                 } else {
@@ -136,6 +138,10 @@ public record Footprint(
             }
         }
         return new Footprint(owner, keys, ranges, false);
+    }
+
+    private static long expiryOf(Command.Requirement required) {
+        return required.condition() instanceof Precondition.Unchanged seen ? seen.expiresAtMillis() : 0;
     }
 
     public boolean isEmpty() {

@@ -146,20 +146,21 @@ public final class Intents {
         return list.isEmpty() ? null : list;
     }
 
-    private boolean hasNoLocks() {
-        return keyLocks.isEmpty() && rangeLocks.isEmpty();
+    /** Returns whether any key or range is locked. May be called from any thread. */
+    public boolean hasLocks() {
+        return !keyLocks.isEmpty() || !rangeLocks.isEmpty();
     }
 
     /** Returns the oldest transaction that keeps a key from being read or changed, or null if there is none. */
     public @Nullable Blocker blocker(byte[] key, boolean changes, long nowMillis) {
-        return hasNoLocks() || (rangeLocks.isEmpty() && !keyLocks.containsKey(new ByteKey(key)))
+        return !hasLocks() || (rangeLocks.isEmpty() && !keyLocks.containsKey(new ByteKey(key)))
                 ? null
                 : oldest(holders(new ByteKey(key), changes, nowMillis), nowMillis);
     }
 
     /** Returns the oldest transaction that keeps one of the keys from being read or changed, or null. */
     public @Nullable Blocker blocker(List<byte[]> keys, boolean changes, long nowMillis) {
-        return hasNoLocks()
+        return !hasLocks()
                 ? null
                 : oldest(keys.stream().flatMap(key -> holders(new ByteKey(key), changes, nowMillis)), nowMillis);
     }
@@ -171,7 +172,7 @@ public final class Intents {
      * @param changes whether the caller wants to change the keys, in which case shared locks block the caller too
      */
     public @Nullable Blocker blocker(int slot, KeyInterval keys, boolean changes, long nowMillis) {
-        return hasNoLocks()
+        return !hasLocks()
                 ? null
                 : oldest(holders(new Footprint.Range(slot, keys, Access.of(changes)), nowMillis), nowMillis);
     }

@@ -21,7 +21,7 @@ public final class PreparedTransactions {
 
         private Prepared(TransactionId id, long millis) {
             this.id = id;
-            this.liveness = new Liveness(millis);
+            this.liveness = Liveness.ofIntents(millis);
         }
 
         public TransactionId id() {

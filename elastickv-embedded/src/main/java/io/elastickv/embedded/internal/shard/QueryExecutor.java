@@ -50,10 +50,22 @@ final class QueryExecutor {
     }
 
     QueryResult execute(Query query, long readTimeMillis, boolean linearizable) {
-        Blocker blocker = linearizable ? blocker(query, readTimeMillis) : null;
+        if (!linearizable || !system.intents.hasLocks()) {
+            return answer(query, readTimeMillis, linearizable);
+        }
+        long checkedMillis = Math.max(readTimeMillis, store.logTimeMillis());
+        Blocker blocker = blocker(query, checkedMillis);
         if (blocker != null) {
             return new QueryResult.Blocked(blocker);
         }
+        QueryResult result = answer(query, readTimeMillis, true);
+        // A key with a shared lock may have expired during the read, and the lock blocks readers from then on.
+        long logMillis = store.logTimeMillis();
+        blocker = logMillis > checkedMillis ? blocker(query, logMillis) : null;
+        return blocker == null ? result : new QueryResult.Blocked(blocker);
+    }
+
+    private QueryResult answer(Query query, long readTimeMillis, boolean linearizable) {
         if (query instanceof Query.Get get) {
             return get(get.key(), readTimeMillis, linearizable);
         }

@@ -144,7 +144,8 @@ final class RangeQueries {
     }
 
     private @Nullable QueryResult blocked(int slot, KeyInterval keys) {
-        Blocker blocker = state.system.intents.blocker(slot, keys, false, readTimeMillis);
+        Blocker blocker =
+                state.system.intents.blocker(slot, keys, false, Math.max(readTimeMillis, state.store.logTimeMillis()));
         return blocker == null ? null : new QueryResult.Blocked(blocker);
     }
 }

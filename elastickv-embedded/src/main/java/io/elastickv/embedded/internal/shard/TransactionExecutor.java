@@ -4,8 +4,6 @@ import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Command.AtomicBatch;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.ExpiryChange;
-import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
@@ -13,12 +11,8 @@ import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
-import io.elastickv.embedded.internal.storage.engine.ByteKey;
-import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 
 /** Applies the steps of a two-phase commit. The caller has checked that the shard owns all slots of the command. */
 final class TransactionExecutor {
@@ -75,7 +69,8 @@ final class TransactionExecutor {
         CommandResult checked = checkRequirements(parts);
         if (isApplied(checked)) {
             for (Part part : parts) {
-                AtomicBatch stored = legacy ? legacyIntentBatch(part) : intentBatch(part);
+                IntentBatch batch = new IntentBatch(store, part, system.entries.now());
+                AtomicBatch stored = legacy ? batch.legacy() : batch.current();
                 system.intents.add(new Intent(id, part.slot(), stored, system.entries.now(), legacy));
             }
         }
@@ -165,54 +160,5 @@ final class TransactionExecutor {
 
     private static boolean isApplied(CommandResult result) {
         return result instanceof CommandResult.BatchDone done && done.applied();
-    }
-
-    /**
-     * Returns the batch to store in an intent. The batch names the present expiry of the keys that it depends on: locks
-     * need the expiry of a key that was read, and a restore needs the expiry that a put keeps.
-     */
-    private AtomicBatch intentBatch(Part part) {
-        Set<ByteKey> changed = new HashSet<>();
-        List<Command.Step> steps = new ArrayList<>();
-        for (Command.Step step : part.batch().steps()) {
-            boolean firstChange = !(step instanceof Command.Get) && changed.add(new ByteKey(step.key()));
-            steps.add(firstChange ? withKnownExpiry(part.slot(), step) : step);
-        }
-        return new AtomicBatch(
-                part.batch().requirements().stream()
-                        .map(requirement -> withKnownExpiry(part.slot(), requirement))
-                        .toList(),
-                steps);
-    }
-
-    private AtomicBatch legacyIntentBatch(Part part) {
-        return new AtomicBatch(
-                part.batch().requirements(),
-                part.batch().steps().stream()
-                        .map(step -> withKnownExpiry(part.slot(), step))
-                        .toList());
-    }
-
-    private Command.Step withKnownExpiry(int slot, Command.Step step) {
-        if (!(step instanceof Command.Put put) || !(put.expiry() instanceof ExpiryChange.Keep)) {
-            return step;
-        }
-        EntryInfo present = store.describe(slot, put.key());
-        return present == null || present.expiresAtMillis() <= system.entries.now()
-                ? put
-                : new Command.Put(
-                        put.key(), put.value(), put.condition(), new ExpiryChange.At(present.expiresAtMillis()), false);
-    }
-
-    private Command.Requirement withKnownExpiry(int slot, Command.Requirement met) {
-        Precondition condition = met.condition();
-        boolean needsKey = condition instanceof Precondition.Present
-                || condition instanceof Precondition.VersionIs
-                || condition instanceof Precondition.ValueIs;
-        EntryInfo present = needsKey ? store.describe(slot, met.key()) : null;
-        return present == null
-                ? met
-                : new Command.Requirement(
-                        met.key(), new Precondition.Unchanged(present.version(), present.expiresAtMillis()));
     }
 }

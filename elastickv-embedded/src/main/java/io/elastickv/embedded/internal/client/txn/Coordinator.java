@@ -4,53 +4,81 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
- * One attempt of a transaction: its commit, and the locks that it may take before. Those only keep writers away; reads
- * and the commit still check for themselves, so it does no harm if they are lost. For one thread at a time.
+ * Coordinates one attempt of a transaction: its commit, and the locks that the attempt may take before. Those locks
+ * only keep writers away. The commit still checks its requirements, so a lost lock costs at most a retry. Only one
+ * thread at a time may use an instance.
  */
 public final class Coordinator {
 
     private final Coordinators node;
     private final Store store;
     private final long beganMillis;
+    private final long firstPart;
     private final long deadlineNanos;
     private boolean hasLocks;
     private long nextPart;
 
     Coordinator(Coordinators node, Store store, long beganMillis, long firstPart, long deadlineNanos) {
         this.node = node;
-        this.store = store.direct();
+        this.store = store;
         this.beganMillis = beganMillis;
+        this.firstPart = firstPart;
         this.nextPart = firstPart;
         this.deadlineNanos = deadlineNanos;
     }
 
-    private TwoPhaseCommit newPart(int primarySlot, Map<Integer, Command.AtomicBatch> prepared) {
-        TransactionId id = new TransactionId(beganMillis, nextPart++, primarySlot, node.commitDeadlineMillis());
-        return new TwoPhaseCommit(store, id, prepared, deadlineNanos);
+    /** Returns an ID for locks that must not block this attempt's commit. The ID must not be used in a commit. */
+    TransactionId lockOwner() {
+        return new TransactionId(beganMillis, firstPart, 0, 0);
     }
 
-    /** Creates intents that only lock keys and are never committed. */
+    /** See {@link Coordinators#onClose}. */
+    Runnable onClose(Supplier<CompletableFuture<?>> release) {
+        return node.onClose(release);
+    }
+
+    private TwoPhaseCommit newPart(Store caller, List<Part> parts, boolean perShard) {
+        TransactionId id =
+                new TransactionId(beganMillis, nextPart++, parts.get(0).slot(), node.commitDeadlineMillis());
+        return new TwoPhaseCommit(node.running, caller.direct(), id, parts, perShard, deadlineNanos);
+    }
+
+    /** Creates intents that only lock keys and are never committed. Uses the commands of cluster version 2. */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;
-        return newPart(batches.primarySlot(), batches.bySlot);
+        return newPart(store, batches.parts(), false);
     }
 
-    /** Gives the answer of the primary slot, or of one that has not prepared. */
+    /** Like {@link #commit(Store, SlotBatches)}, with the store that began the attempt. */
     public CompletableFuture<CommandResult> commit(SlotBatches batches) {
-        Map<Integer, Command.AtomicBatch> others = new HashMap<>(batches.bySlot);
-        Command.AtomicBatch primary = Objects.requireNonNull(others.remove(batches.primarySlot()));
-        if (others.isEmpty() && !hasLocks) {
-            return store.until(deadlineNanos).write(batches.primarySlot(), primary, ByteWriter.sizeOf(primary));
+        return commit(store, batches);
+    }
+
+    /**
+     * Applies all steps atomically if all requirements are met. The future completes on an event loop.
+     *
+     * @param caller the store that determines whether the commit waits for room in the node's admission or is refused
+     * @return a {@link CommandResult.BatchDone} with the results of the primary slot's steps; or
+     *     {@link CommandResult.Blocked} or {@link TransactionResult.Decided} if the attempt had to give way to another
+     *     transaction or was aborted, in which case nothing was changed
+     */
+    public CompletableFuture<CommandResult> commit(Store caller, SlotBatches batches) {
+        List<Part> parts = batches.parts();
+        boolean perShard = store.isActive(ClusterVersion.THIRD);
+        if (!perShard && parts.size() == 1 && !hasLocks) {
+            Command.AtomicBatch batch = parts.get(0).batch();
+            return caller.direct().until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));
         }
-        return newPart(batches.primarySlot(), others).run(primary).thenApply(result -> {
+        return newPart(caller, parts, perShard).run().thenApply(result -> {
             if (result instanceof TransactionResult.Decided late) {
                 node.sawShardTime(late.millis());
             }

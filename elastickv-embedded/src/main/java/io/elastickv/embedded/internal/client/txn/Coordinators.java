@@ -2,17 +2,33 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.Futures;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-/** Begins the attempts of a node's transactions, and gives them their time. Thread-safe. */
+/** Creates the coordinators of a node's transaction attempts, and ends their work when the node closes. Thread-safe. */
 public final class Coordinators {
-    /** From the first prepare to the commit; others need not wait for that, they abort. */
-    private static final long COMMIT_WINDOW_MILLIS = 60_000;
+    /** The maximum time from the start of a commit to its decision. The record of an abort is kept for this long. */
+    static final long COMMIT_WINDOW_MILLIS = 60_000;
+
+    /** The time that a closing node gives its commits to end normally before it aborts them. */
+    private static final Duration CLOSE_GRACE = Duration.ofMillis(250);
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    final RunningCommits running = new RunningCommits();
 
     private final LongSupplier wallMillis;
+    private final Map<Object, Supplier<CompletableFuture<?>>> closeActions = new LinkedHashMap<>();
 
-    /** How far a shard's time was seen to be ahead of this node's clock. */
+    /** The largest amount by which a shard's log time was seen to be ahead of this node's clock. */
     private final AtomicLong aheadMillis = new AtomicLong();
 
     public Coordinators(LongSupplier wallMillis) {
@@ -23,7 +39,11 @@ public final class Coordinators {
         return wallMillis.getAsLong();
     }
 
-    /** @param beganMillis when the first attempt began: the older goes first */
+    /**
+     * Begins one attempt of a transaction.
+     *
+     * @param beganMillis the start time of the transaction's first attempt; the older transaction wins a conflict
+     */
     public Coordinator begin(Store store, long beganMillis, long deadlineNanos) {
         return new Coordinator(
                 this, store, beganMillis, store.scheduler().randomId() << TransactionId.PART_BITS, deadlineNanos);
@@ -35,5 +55,50 @@ public final class Coordinators {
 
     void sawShardTime(long millis) {
         aheadMillis.accumulateAndGet(millis - nowMillis(), Math::max);
+    }
+
+    /**
+     * Registers an action that releases locks when the node closes. Returns the action that cancels the registration.
+     */
+    Runnable onClose(Supplier<CompletableFuture<?>> release) {
+        Object key = new Object();
+        synchronized (closeActions) {
+            closeActions.put(key, release);
+        }
+        return () -> {
+            synchronized (closeActions) {
+                closeActions.remove(key);
+            }
+        };
+    }
+
+    /**
+     * Releases the locks of this node's transactions, so that other nodes need not wait for the {@link Resolver}. New
+     * two-phase commits are refused, and running commits are finished or aborted. Must be called while the router still
+     * works.
+     *
+     * @return a future that completes normally within one second, even if some shards cannot be reached
+     */
+    public CompletableFuture<?> close(Store store) {
+        Store direct = store.direct().withTimeout(CLOSE_TIMEOUT);
+        List<Supplier<CompletableFuture<?>>> actions;
+        synchronized (closeActions) {
+            actions = List.copyOf(closeActions.values());
+        }
+        List<CompletableFuture<?>> work = new ArrayList<>();
+        work.add(running.close().thenCompose(drained -> running.sendHeartbeats(direct)));
+        actions.forEach(action -> work.add(Futures.guarded(() -> action.get().thenApply(released -> true))));
+
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        Runnable cancelAbort = direct.after(CLOSE_GRACE.toNanos(), running::resolveAll);
+        Runnable cancelTimeout = direct.after(CLOSE_TIMEOUT.toNanos(), () -> closed.complete(false));
+        Futures.consume(
+                CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new)),
+                done -> closed.complete(true),
+                failure -> closed.complete(false));
+        return closed.whenComplete((complete, failure) -> {
+            cancelAbort.run();
+            cancelTimeout.run();
+        });
     }
 }

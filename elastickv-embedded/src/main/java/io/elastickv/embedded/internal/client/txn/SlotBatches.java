@@ -7,16 +7,23 @@ import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.servicestate.Leases;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
-/** What a transaction requires and does, by slot. */
+/**
+ * The requirements and steps of a transaction, grouped by slot. The slot that is named first is the primary slot.
+ *
+ * <p>A key may have several steps, which run in order. Outside the primary slot, puts and deletes must be unconditional
+ * and there must be no increments, because a restore may have to apply these steps without the versions of the keys.
+ */
 public final class SlotBatches {
-    final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
+    private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
 
-    /** A batch of the API, with its fences. */
+    /** Converts a batch of the public API, including its fences. */
     public static SlotBatches of(Batch batch) {
         SlotBatches batches = new SlotBatches();
         if (!batch.actions().isEmpty() || !batch.requirements().isEmpty()) {
@@ -44,8 +51,10 @@ public final class SlotBatches {
         require(Leases.keyOf(ApiMapping.checkName(fence.name())), new Precondition.Held(fence.token()));
     }
 
-    /** The one that was named first. */
-    int primarySlot() {
-        return bySlot.keySet().iterator().next();
+    /** Returns one part for each slot, beginning with the primary slot. */
+    List<Part> parts() {
+        return bySlot.entrySet().stream()
+                .map(slot -> new Part(slot.getKey(), slot.getValue()))
+                .toList();
     }
 }

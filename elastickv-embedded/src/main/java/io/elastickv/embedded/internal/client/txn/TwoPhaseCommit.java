@@ -2,37 +2,65 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.command.Blocker;
-import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
-import java.util.Collection;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Supplier;
 
 /**
- * One attempt to commit. All slots but the primary one prepare; that one then checks, writes and decides in one
- * command; then the others finish. Whatever is left undone is finished by whoever meets it, or by the {@link #settle
- * leaders}.
+ * One attempt to commit a transaction (ADR 0031). All shards except the shard of the primary slot prepare. That shard
+ * then checks its requirements, applies its writes and records the decision in one command. Finally the prepared shards
+ * finish. If this node fails in between, the {@link Resolver} completes the work.
+ *
+ * <p>While cluster version 2 is active, each command covers one slot instead of one shard.
  */
 public final class TwoPhaseCommit {
+    /** The timeout for releasing locks in the background, which does not depend on the caller's deadline. */
+    static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** An intent is stored as one entry, so the intent must stay below the size limit of a value. */
+    private static final int MAX_INTENT_BYTES = 12 << 20;
+
+    private final RunningCommits running;
     private final Store store;
     private final TransactionId id;
+    private final List<Part> parts;
+    private final boolean perShard;
     private final long deadlineNanos;
-    private final Map<Integer, Command.AtomicBatch> others;
 
-    /** @param others the slots that prepare */
-    TwoPhaseCommit(Store store, TransactionId id, Map<Integer, Command.AtomicBatch> others, long deadlineNanos) {
-        this.store = store.direct();
+    /** The slots that have an intent or may get one. */
+    private final Set<Integer> prepared = new ConcurrentSkipListSet<>();
+
+    /**
+     * @param store a store that completes its futures on event loops
+     * @param parts the parts, beginning with the part of the primary slot
+     * @param perShard whether to use the commands of cluster version 3
+     */
+    TwoPhaseCommit(
+            RunningCommits running,
+            Store store,
+            TransactionId id,
+            List<Part> parts,
+            boolean perShard,
+            long deadlineNanos) {
+        this.running = running;
+        this.store = store;
         this.id = id;
-        this.others = others;
+        this.parts = parts;
+        this.perShard = perShard;
         this.deadlineNanos = deadlineNanos;
     }
 
@@ -40,25 +68,85 @@ public final class TwoPhaseCommit {
         return result instanceof CommandResult.BatchDone done && done.applied();
     }
 
-    /** Gives the answer of the primary slot, or of one that has not prepared. */
-    CompletableFuture<CommandResult> run(Command.AtomicBatch primary) {
-
-        return prepare()
-                .thenCompose(refusal ->
-                        refusal.isPresent() ? CompletableFuture.completedFuture(refusal.get()) : decide(primary))
-                .thenCompose(this::conclude);
+    /** Runs one {@link Resolver#pass}. */
+    public static void settle(Store store, ServiceState shard, long nowMillis) {
+        new Resolver(store).pass(shard, nowMillis);
     }
 
-    /** Gives the answer of a slot that has not prepared, if there is one. */
+    TransactionId id() {
+        return id;
+    }
+
+    boolean sendsHeartbeats() {
+        return perShard;
+    }
+
+    List<Integer> preparedSlots() {
+        return List.copyOf(prepared);
+    }
+
+    /** Commits. Returns the result of the primary slot, or the result of a command that did not prepare. */
+    CompletableFuture<CommandResult> run() {
+        List<List<Part>> groups = group(parts);
+        if (groups.size() > 1) {
+            return inTwoPhases(groups);
+        }
+        TransactionCommand commit = commitCommand(parts);
+        return inTime().write(commit.slot(), commit, ByteWriter.sizeOf(commit))
+                .thenCompose(result -> result instanceof TransactionResult.Regroup owned
+                        ? inTwoPhases(Participants.divide(parts, Part::slot, owned))
+                        : CompletableFuture.completedFuture(result));
+    }
+
+    private List<List<Part>> group(List<Part> some) {
+        return perShard
+                ? Participants.intoCommands(store, some)
+                : some.stream().map(List::of).toList();
+    }
+
+    private Store inTime() {
+        return store.until(deadlineNanos);
+    }
+
+    private CompletableFuture<CommandResult> inTwoPhases(List<List<Part>> groups) {
+        return admitted(() -> prepareAndDecide(groups).thenCompose(this::conclude));
+    }
+
+    /** Counts the work as one operation in the node's admission, however many commands the work needs. */
+    private <T> CompletableFuture<T> admitted(Supplier<CompletableFuture<T>> work) {
+        long bytes = parts.stream().mapToLong(ByteWriter::sizeOf).sum();
+        return reserve((int) Math.min(bytes, Integer.MAX_VALUE))
+                .thenCompose(release -> Futures.guarded(() -> {
+                            running.add(this, store);
+                            return work.get();
+                        })
+                        .whenComplete((result, failure) -> release.run()));
+    }
+
+    @SuppressWarnings("UnusedVariable")
+    private static CompletableFuture<Runnable> reserve(int bytes) {
+        return CompletableFuture.completedFuture(() -> {});
+    }
+
+    /** Prepares all groups except the first, and then commits with the first group. */
+    private CompletableFuture<CommandResult> prepareAndDecide(List<List<Part>> groups) {
+        return prepare(groups.subList(1, groups.size()))
+                .thenCompose(refusal ->
+                        refusal.isPresent() ? CompletableFuture.completedFuture(refusal.get()) : decide(groups.get(0)));
+    }
+
+    /** Prepares all parts as locks, which last until {@link #abort}. Returns the result of a refusal, if any. */
     CompletableFuture<Optional<CommandResult>> prepare() {
-        return Futures.all(others.entrySet().stream()
-                        .map(slot -> store.until(deadlineNanos)
-                                .write(new TransactionCommand.Prepare(id, slot.getKey(), slot.getValue()))))
-                .thenApply(answers ->
-                        answers.stream().filter(answer -> !isApplied(answer)).findFirst())
+        return admitted(() -> prepare(group(parts)));
+    }
+
+    private CompletableFuture<Optional<CommandResult>> prepare(List<List<Part>> groups) {
+        return Participants.sendAll(groups, Part::slot, this::prepareGroup)
+                .thenApply(results ->
+                        results.stream().filter(result -> !isApplied(result)).findFirst())
                 .exceptionally(failure -> {
                     Futures.ignore(abort(), "aborting a transaction");
-                    // Whether or not a slot has prepared, nobody will commit.
+                    // Even if a slot has prepared, the transaction will never commit.
                     throw Futures.cause(failure) instanceof NotAppliedException refused
                             ? refused
                             : new UnavailableException(
@@ -67,67 +155,78 @@ public final class TwoPhaseCommit {
                 });
     }
 
-    private CompletableFuture<CommandResult> decide(Command.AtomicBatch primary) {
-        return store.until(deadlineNanos)
-                .write(new TransactionCommand.Commit(id, List.copyOf(others.keySet()), primary))
-                .whenComplete((result, failure) -> {
-                    if (failure instanceof NotAppliedException) {
-                        Futures.ignore(abort(), "aborting a transaction");
-                    }
-                });
-    }
-
-    /**
-     * Waits for the other slots, so that scans and weak reads find the writes too; the outcome does not depend on them.
-     */
-    private CompletableFuture<CommandResult> conclude(CommandResult result) {
-        Store inTime = store.until(deadlineNanos);
-        return (isApplied(result)
-                        ? finishCommit(inTime, id, others.keySet())
-                        : finish(inTime, id, others.keySet(), false))
-                .handle((finished, failure) -> result);
-    }
-
-    CompletableFuture<List<CommandResult>> abort() {
-        return finish(store, id, others.keySet(), false);
-    }
-
-    private static CompletableFuture<List<CommandResult>> finishCommit(
-            Store store, TransactionId id, Collection<Integer> slots) {
-        return finish(store, id, slots, true).thenApply(all -> {
-            Futures.ignore(store.write(new TransactionCommand.Forget(id)), "deleting a commit record");
-            return all;
+    private CompletableFuture<CommandResult> prepareGroup(List<Part> group) {
+        if (group.stream().anyMatch(part -> ByteWriter.sizeOf(part) > MAX_INTENT_BYTES)) {
+            return CompletableFuture.failedFuture(ApiMapping.invalid("the transaction uses more than "
+                    + MAX_INTENT_BYTES + " bytes in one slot; split it into smaller transactions"));
+        }
+        group.forEach(part -> prepared.add(part.slot()));
+        TransactionCommand prepare = perShard
+                ? new TransactionCommand.PrepareSlots(id, group)
+                : new TransactionCommand.Prepare(
+                        id, group.get(0).slot(), group.get(0).batch());
+        return Participants.send(inTime(), prepare).thenApply(result -> {
+            if (!isApplied(result)) {
+                group.forEach(part -> prepared.remove(part.slot()));
+            }
+            return result;
         });
     }
 
-    private static CompletableFuture<List<CommandResult>> finish(
-            Store store, TransactionId id, Collection<Integer> slots, boolean commit) {
-        return Futures.all(slots.stream().map(slot -> store.write(new TransactionCommand.Finish(id, slot, commit))));
+    private TransactionCommand commitCommand(List<Part> group) {
+        return perShard
+                ? new TransactionCommand.CommitSlots(id, preparedSlots(), group)
+                : new TransactionCommand.Commit(
+                        id, preparedSlots(), group.get(0).batch());
+    }
+
+    private CompletableFuture<CommandResult> decide(List<Part> group) {
+        return Participants.send(inTime(), commitCommand(group))
+                .whenComplete((result, failure) -> {
+                    if (failure != null) {
+                        boolean notApplied = Futures.cause(failure) instanceof NotAppliedException;
+                        Futures.ignore(notApplied ? abort() : resolve(), "ending a transaction whose commit failed");
+                    }
+                })
+                .thenCompose(result -> result instanceof TransactionResult.Regroup owned
+                        ? prepareAndDecide(Participants.divide(group, Part::slot, owned))
+                        : CompletableFuture.completedFuture(result));
     }
 
     /**
-     * Finishes the transactions in a shard whose clients have not. For its leader, on the apply thread, every now and
-     * then.
+     * Waits for the prepared slots to finish, so that scans and weak reads that follow the commit find its writes. The
+     * outcome does not depend on these slots.
      */
-    public static void settle(Store store, ServiceState shard, long nowMillis) {
-        Store direct = store.direct();
-        shard.decisions.unfinished().stream()
-                .map(unfinished -> unfinished.commit())
-                .filter(commit -> nowMillis - commit.millis() > 2_000)
-                .forEach(commit -> Futures.ignore(
-                        TwoPhaseCommit.finishCommit(direct, commit.id(), commit.slots()), "finishing a commit"));
-        shard.intents
-                .all(nowMillis)
-                .filter(Blocker::overdue)
-                .forEach(intent -> Futures.ignore(resolve(direct, intent), "resolving a transaction"));
+    private CompletableFuture<CommandResult> conclude(CommandResult result) {
+        boolean committed = isApplied(result);
+        return Participants.finish(inTime(), id, preparedSlots(), committed).handle((finished, failure) -> {
+            if (failure == null) {
+                running.remove(this, committed);
+            } else {
+                Futures.ignore(finishInBackground(committed), "finishing a transaction");
+            }
+            return result;
+        });
     }
 
-    private static CompletableFuture<?> resolve(Store store, Blocker intent) {
-        return store.write(new TransactionCommand.Resolve(intent.transaction(), true))
-                .thenCompose(answer -> TwoPhaseCommit.finish(
-                        store,
-                        intent.transaction(),
-                        List.of(intent.slot()),
-                        ((TransactionResult.Decided) answer).committed()));
+    /** Discards the intents. Must be called only if no commit command has been or will be applied. */
+    CompletableFuture<List<CommandResult>> abort() {
+        return finishInBackground(false);
+    }
+
+    /** Aborts the transaction unless it has committed, and finishes the intents. May be called at any time. */
+    CompletableFuture<List<CommandResult>> resolve() {
+        return Participants.abortUnlessCommitted(store.withTimeout(CLEANUP_TIMEOUT), id)
+                .whenComplete((committed, failure) -> {
+                    if (failure != null) {
+                        running.remove(this, false);
+                    }
+                })
+                .thenCompose(this::finishInBackground);
+    }
+
+    private CompletableFuture<List<CommandResult>> finishInBackground(boolean committed) {
+        return Participants.finish(store.withTimeout(CLEANUP_TIMEOUT), id, preparedSlots(), committed)
+                .whenComplete((finished, failure) -> running.remove(this, committed && failure == null));
     }
 }

@@ -1,0 +1,75 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.servicestate.CommitRecord;
+import io.elastickv.embedded.internal.servicestate.Decisions;
+import io.elastickv.embedded.internal.servicestate.Liveness;
+import io.elastickv.embedded.internal.servicestate.PreparedTransactions;
+import io.elastickv.embedded.internal.servicestate.ServiceState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Completes the transactions whose coordinators have stopped sending heartbeats. The leader of the primary slot
+ * finishes a committed transaction. The leader of a shard with intents aborts an undecided transaction in its primary
+ * slot, and then finishes the shard's own intents. Resolving a live transaction is safe and costs that transaction one
+ * attempt.
+ */
+public final class Resolver {
+    /** The interval at which {@link #pass} should be called. */
+    public static final long PERIOD_MILLIS = 250;
+
+    /** The maximum number of transactions that one pass begins to resolve. */
+    private static final int MAX_PER_PASS = 128;
+
+    private record Task(Liveness liveness, Supplier<CompletableFuture<?>> work) {}
+
+    private final Store store;
+
+    public Resolver(Store store) {
+        this.store = store.direct().withTimeout(TwoPhaseCommit.CLEANUP_TIMEOUT);
+    }
+
+    /**
+     * Begins to resolve the abandoned transactions of a shard that this node leads. Must be called on the shard's apply
+     * thread.
+     *
+     * @param nowMillis the clock that the leader uses for log entries
+     */
+    public void pass(ServiceState shard, long nowMillis) {
+        long nowNanos = store.nanoTime();
+        List<Task> tasks = new ArrayList<>();
+        for (PreparedTransactions.Prepared prepared : shard.intents.transactions.all()) {
+            if (prepared.liveness.needsResolution(nowMillis, nowNanos) && tasks.size() < MAX_PER_PASS) {
+                List<Integer> slots = prepared.slots();
+                tasks.add(new Task(prepared.liveness, () -> resolve(prepared.id(), slots)));
+            }
+        }
+        for (Decisions.Unfinished unfinished : shard.decisions.unfinished()) {
+            if (unfinished.liveness().needsResolution(nowMillis, nowNanos) && tasks.size() < MAX_PER_PASS) {
+                tasks.add(new Task(unfinished.liveness(), () -> finish(unfinished.commit())));
+            }
+        }
+        for (Task task : tasks) {
+            task.liveness.resolutionStarted();
+            Futures.ignore(
+                    task.work.get().whenComplete((result, failure) -> task.liveness.resolutionEnded()),
+                    "resolving an abandoned transaction");
+        }
+    }
+
+    private CompletableFuture<?> resolve(TransactionId id, List<Integer> slots) {
+        return Participants.abortUnlessCommitted(store, id)
+                .thenCompose(committed -> Participants.finish(store, id, slots, committed));
+    }
+
+    private CompletableFuture<?> finish(CommitRecord commit) {
+        return Participants.finish(store, commit.id(), commit.slots(), true)
+                .thenCompose(finished -> Participants.send(store, new TransactionCommand.Forget(commit.id())));
+    }
+}
