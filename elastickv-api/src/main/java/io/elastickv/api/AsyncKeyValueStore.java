@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -351,4 +352,32 @@ public interface AsyncKeyValueStore {
      * @return a future that completes when the operation has finished
      */
     CompletableFuture<@Nullable Void> clear();
+
+    /**
+     * Runs a function as a strictly serializable transaction. This method is the asynchronous form of
+     * {@link KeyValueStore#transact(Function)}. The body runs on one of the node's threads, and its reads block that
+     * thread. A node runs at most 64 such bodies at a time, and further bodies wait.
+     *
+     * @param <T> the type of the function's result
+     * @param body the function that reads and writes through the given transaction
+     * @return a future that completes with the result of the run that committed, or with the body's exception
+     */
+    default <T extends @Nullable Object> CompletableFuture<T> transact(Function<Transaction, T> body) {
+        return transact(List.of(), body);
+    }
+
+    /**
+     * Runs a transaction whose keys are known in advance. This method is the asynchronous form of
+     * {@link KeyValueStore#transact(Collection, Function)}. The body runs on one of the node's threads.
+     *
+     * @param <T> the type of the function's result
+     * @param keys the keys that the body is expected to use
+     * @param body the function that reads and writes through the given transaction
+     * @return a future that completes with the result of the run that committed, or with the body's exception
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T extends @Nullable Object> CompletableFuture<T> transact(
+            Collection<Bytes> keys, Function<Transaction, T> body) {
+        throw new UnsupportedOperationException("transact");
+    }
 }

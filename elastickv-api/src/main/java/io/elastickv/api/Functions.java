@@ -1,12 +1,14 @@
 package io.elastickv.api;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Registers and calls functions that atomically read and update one key. A function runs on the node that leads the
- * key's shard, so the value does not have to travel to the caller. Obtain an instance from
- * {@link ElastickvNode#functions()}. Implementations are thread-safe.
+ * Registers and calls functions that atomically read and update keys. A {@link KeyFunction} works on one key, and a
+ * {@link TransactionFunction} on any keys and ranges. A function runs on the node that leads the key's shard, so the
+ * value does not have to travel to the caller. Obtain an instance from {@link ElastickvNode#functions()}.
+ * Implementations are thread-safe.
  *
  * <pre>{@code
  * // On every node:
@@ -22,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>The cluster replicates the changes that a function makes, not the function's code, so a function does not have to
  * be deterministic. Concurrent calls on the same key are queued and replicated together instead of competing with each
- * other.
+ * other. If the node that runs a call fails, the call is repeated on another node. If the first copy of the call had
+ * already taken effect, the caller receives the result of that copy, provided that the result has at most 16 KiB.
  */
 public interface Functions {
     /**
@@ -111,4 +114,78 @@ public interface Functions {
      * @return a future that completes with the function's result
      */
     CompletableFuture<Bytes> callAsync(String name, Bytes key, Bytes argument);
+
+    /**
+     * A function that runs as a transaction. The function should be fast, because other calls on its keys wait for it.
+     * The function must not have side effects, because it may run several times.
+     *
+     * <pre>{@code
+     * // On every node:
+     * node.functions().registerTransaction("move", (tx, keys, argument) -> {
+     *     Optional<Bytes> value = tx.get(keys.get(0));
+     *     tx.delete(keys.get(0));
+     *     value.ifPresent(moved -> tx.put(keys.get(1), moved));
+     *     return value.orElse(Bytes.empty());
+     * });
+     *
+     * // On any node:
+     * node.functions().transact("move", List.of(Bytes.utf8("inbox"), Bytes.utf8("archive")), Bytes.empty());
+     * }</pre>
+     */
+    @FunctionalInterface
+    interface TransactionFunction {
+        /**
+         * Reads and changes keys. If this method throws an exception, its changes are discarded.
+         *
+         * @param transaction the transaction through which the function reads and writes
+         * @param keys the keys that the caller passed, which have already been fetched
+         * @param argument the argument that the caller passed
+         * @return the result for the caller, which must not be null
+         */
+        Bytes apply(Transaction transaction, List<Bytes> keys, Bytes argument);
+    }
+
+    /**
+     * Registers a transaction function on this node, replacing any transaction function with the same name. Register
+     * each function on all nodes. If the node that should run a call does not have the function, the calling node runs
+     * the function itself.
+     *
+     * @param name the name of the function, 1 to 1,024 bytes in UTF-8
+     * @param function the function
+     * @throws InvalidRequestException if the name is empty or too long
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default void registerTransaction(String name, TransactionFunction function) {
+        throw new UnsupportedOperationException("registerTransaction");
+    }
+
+    /**
+     * Runs a registered transaction function as a strictly serializable transaction. Calls that have a key in common
+     * run one after the other and share commits, even if they come from different nodes. A call is fastest if all its
+     * keys are in one slot. The function may also use keys that the caller did not pass, at the cost of an additional
+     * read. The limits are those of {@link KeyValueStore#transact(java.util.Collection, java.util.function.Function)}.
+     *
+     * @param name the name under which the function is registered
+     * @param keys the keys that the function is expected to use; at least one
+     * @param argument the argument to pass to the function
+     * @return the function's result
+     * @throws InvalidRequestException if the function is not registered, threw an exception or exceeded a limit
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default Bytes transact(String name, List<Bytes> keys, Bytes argument) {
+        throw new UnsupportedOperationException("transact");
+    }
+
+    /**
+     * Runs a registered transaction function. This method is the asynchronous form of {@link #transact}.
+     *
+     * @param name the name under which the function is registered
+     * @param keys the keys that the function is expected to use; at least one
+     * @param argument the argument to pass to the function
+     * @return a future that completes with the function's result
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default CompletableFuture<Bytes> transactAsync(String name, List<Bytes> keys, Bytes argument) {
+        throw new UnsupportedOperationException("transactAsync");
+    }
 }

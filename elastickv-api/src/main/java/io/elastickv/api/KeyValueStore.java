@@ -317,6 +317,25 @@ public interface KeyValueStore {
     }
 
     /**
+     * Runs a transaction whose keys are known in advance. The keys are fetched together before the body runs.
+     * Transactions on this node that declare a common key run in the order of their arrival and share commits, so this
+     * method stays fast under contention. The body should be short, because those transactions wait for it.
+     *
+     * <p>The body may also use keys that were not declared. If all keys are in one slot, the {@link Limits} of a batch
+     * apply instead of the limits of a transaction. Otherwise this method behaves like {@link #transact(Function)}.
+     *
+     * @param <T> the type of the function's result
+     * @param keys the keys that the body is expected to use; see {@link DistributedMap#storeKey} for the keys of maps
+     * @param body the function that reads and writes through the given transaction
+     * @return the result of the run that committed
+     * @throws OverloadedException if conflicts or other transactions on the same keys used up the timeout
+     * @throws InvalidRequestException if the transaction exceeds a limit, or a required fence is not held
+     */
+    default <T extends @Nullable Object> T transact(Collection<Bytes> keys, Function<Transaction, T> body) {
+        return transact(body);
+    }
+
+    /**
      * Reads a consistent snapshot of keys in any slots. If the keys change frequently, this method locks them briefly,
      * and writes to those keys have to wait.
      *

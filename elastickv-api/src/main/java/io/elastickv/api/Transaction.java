@@ -1,6 +1,7 @@
 package io.elastickv.api;
 
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,45 @@ public interface Transaction {
      * @return the keys that exist and their values
      */
     Map<Bytes, Bytes> getAll(Collection<Bytes> keys);
+
+    /**
+     * Reads several entries of a map with one request to each shard.
+     *
+     * @param <K> the type of the map's keys
+     * @param <V> the type of the map's values
+     * @param map the map to read from
+     * @param keys the keys to read
+     * @return the entries that exist, in the order of the given keys
+     */
+    default <K, V> Map<K, V> getAll(DistributedMap<K, V> map, Collection<? extends K> keys) {
+        Map<K, V> values = new LinkedHashMap<>();
+        keys.forEach(key -> get(map, key).ifPresent(value -> values.put(key, value)));
+        return values;
+    }
+
+    /**
+     * Reads the value of a key together with its version and expiry time. A value that has been written but not
+     * committed yet has the version 0, and its expiry time is estimated with this node's clock.
+     *
+     * @param key the key to read
+     * @return the value, or an empty optional if the key does not exist
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default Optional<VersionedValue> getVersioned(Bytes key) {
+        throw new UnsupportedOperationException("getVersioned");
+    }
+
+    /**
+     * Changes the expiry of a key, and keeps its value and version.
+     *
+     * @param key the key to change
+     * @param expiry the new expiry
+     * @return whether the key exists
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean expire(Bytes key, Expiry expiry) {
+        throw new UnsupportedOperationException("expire");
+    }
 
     /**
      * Sets the value of a key and removes any expiry.

@@ -16,6 +16,7 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -168,6 +170,12 @@ final class AsyncStore implements AsyncKeyValueStore {
         return Futures.guarded(() -> batch.fences().isEmpty()
                 ? store.future(MultiKeyCalls.execute(batch))
                 : store.acrossSlots().executeFenced(store, batch));
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> transact(
+            Collection<Bytes> keys, Function<Transaction, T> body) {
+        return store.acrossSlots().transactAsync(store, keys, body);
     }
 
     @Override

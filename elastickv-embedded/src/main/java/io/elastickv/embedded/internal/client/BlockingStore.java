@@ -224,7 +224,12 @@ final class BlockingStore implements KeyValueStore {
 
     @Override
     public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
-        return store.acrossSlots().transact(store, body);
+        return store.acrossSlots().transact(store, List.of(), body);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T transact(Collection<Bytes> keys, Function<Transaction, T> body) {
+        return store.acrossSlots().transact(store, keys, body);
     }
 
     @Override

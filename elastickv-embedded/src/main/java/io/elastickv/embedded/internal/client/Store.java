@@ -15,6 +15,8 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -30,6 +32,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -40,9 +43,13 @@ import org.jspecify.annotations.Nullable;
  * watches, locks and transactions stand on. Thread-safe.
  */
 public final class Store {
-    /** The calls of the API that span slots, which a higher layer has. */
+    /** The operations that can span slots. A higher layer implements them. */
     public interface AcrossSlots {
-        <T extends @Nullable Object> T transact(Store store, Function<Transaction, T> body);
+        /** @param keys the declared keys, which may be empty */
+        <T extends @Nullable Object> T transact(Store store, Collection<Bytes> keys, Function<Transaction, T> body);
+
+        <T extends @Nullable Object> CompletableFuture<T> transactAsync(
+                Store store, Collection<Bytes> keys, Function<Transaction, T> body);
 
         Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys);
 
@@ -52,7 +59,7 @@ public final class Store {
     private final Router router;
     private final Executor callbacks;
     private final long timeoutNanos;
-    private final AcrossSlots acrossSlots;
+    private final @Nullable AcrossSlots acrossSlots;
     private final Requests requests;
     private final BlockingStore blocking = new BlockingStore(this);
     private final AsyncStore async = new AsyncStore(this);
@@ -62,16 +69,31 @@ public final class Store {
      *
      * @param callbacks completes the futures
      */
-    public Store(Router router, CallbackBatcher callbacks, Duration timeout, AcrossSlots acrossSlots) {
-        this(router, callbacks::add, Timeouts.nanos(timeout), acrossSlots, new Requests(router, false));
+    public Store(Router router, CallbackBatcher callbacks, Duration timeout) {
+        this(router, callbacks::add, Timeouts.nanos(timeout), null, new Requests(router, false));
     }
 
-    private Store(Router router, Executor callbacks, long timeoutNanos, AcrossSlots acrossSlots, Requests requests) {
+    private Store(
+            Router router,
+            Executor callbacks,
+            long timeoutNanos,
+            @Nullable AcrossSlots acrossSlots,
+            Requests requests) {
         this.router = router;
         this.callbacks = callbacks;
         this.timeoutNanos = timeoutNanos;
         this.acrossSlots = acrossSlots;
         this.requests = requests;
+    }
+
+    /** Returns a store that also offers the operations that span slots. */
+    public Store with(AcrossSlots operations) {
+        return new Store(router, callbacks, timeoutNanos, operations, requests);
+    }
+
+    /** Returns a store whose requests wait for room in the node's admission instead of being refused. */
+    public Store patient() {
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, new Requests(router, true));
     }
 
     /** The blocking view. */
@@ -164,9 +186,24 @@ public final class Store {
     }
 
     public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
-        return future(ShardCalls.since(
-                ClusterVersion.SECOND,
-                ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result)));
+        Call<CommandResult> call = ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result);
+        boolean permitted = isActive(ClusterVersion.SECOND) || isOfFirstVersion(command);
+        return future(permitted ? call : ShardCalls.since(ClusterVersion.SECOND, call));
+    }
+
+    /** Redis transactions belong to cluster version 1, so their commits must not wait for version 2. */
+    private static boolean isOfFirstVersion(Command command) {
+        return command instanceof Command.AtomicBatch batch
+                && batch.requirements().stream()
+                        .map(Command.Requirement::condition)
+                        .allMatch(condition -> condition instanceof Precondition.Absent
+                                || condition instanceof Precondition.VersionIs);
+    }
+
+    /** Reads keys of one slot atomically, with a query that every cluster version understands. */
+    public CompletableFuture<QueryResult.Values> readKeys(int slot, List<byte[]> keys, ReadConsistency consistency) {
+        return future(ShardCalls.query(
+                slot, new Query.GetMany(keys), consistency, QueryResult.Values.class, values -> values));
     }
 
     /** Linearizably. */
@@ -215,7 +252,7 @@ public final class Store {
     }
 
     AcrossSlots acrossSlots() {
-        return acrossSlots;
+        return Objects.requireNonNull(acrossSlots, "this store was created without transactions");
     }
 
     /** Starts a call that waits for room if the node has too much under way. */

@@ -25,6 +25,7 @@ public final class ReservedKeys {
     public static final byte INTENT = 'i';
     public static final byte COMMIT = 'c';
     public static final byte ABORT = 'a';
+    public static final byte FUNCTION_RESULTS = 'r';
 
     private static final String MAP_TEXT = "ekv:map:";
     private static final byte[] MAP = MAP_TEXT.getBytes(UTF_8);

@@ -140,8 +140,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         Coordinators coordinators = new Coordinators(config.wallMillis());
-        this.store = new Store(
-                router, callbacks.completing(), config.calls().requestTimeout(), new Transactions(coordinators));
+        Store plain = new Store(router, callbacks.completing(), config.calls().requestTimeout());
+        Transactions transactions = new Transactions(plain, coordinators, threads.callbacks(), callbacks.functions());
+        this.store = plain.with(transactions);
         this.events = new EventDispatcher(callbacks.executor());
         // Placement measurements must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
@@ -174,7 +175,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 groups::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));
-        this.services = new NodeServices(context, store, callbacks, coordinators, backups, membership::clusterId);
+        this.services =
+                new NodeServices(context, store, callbacks, transactions.executor(), backups, membership::clusterId);
         this.control = new ControlProtocol(
                 config.name(),
                 channel.rpc()::call,

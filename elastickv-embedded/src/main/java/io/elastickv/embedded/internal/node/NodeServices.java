@@ -6,7 +6,6 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
-import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
@@ -15,16 +14,18 @@ import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
-import io.elastickv.embedded.internal.client.txn.Coordinators;
-import io.elastickv.embedded.internal.client.txn.KeyQueues;
+import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.TwoPhaseCommit;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -46,7 +47,7 @@ final class NodeServices {
             NodeContext context,
             Store store,
             Callbacks callbacks,
-            Coordinators coordinators,
+            CallExecutor executor,
             Backups backups,
             Supplier<String> clusterId) {
         String self = context.config().name();
@@ -56,16 +57,27 @@ final class NodeServices {
         Store background = store.completingOn(threads);
         this.polls = new ChangePolls(background, callbacks.listening(), clusterId);
         this.maps = new MapServices(
-                polls,
-                backups,
-                new KeyQueues(store, coordinators, ReadConsistency.linearizable()),
-                new SizeBounds(self, background),
-                threads,
-                callbacks.functions());
+                polls, backups, executor, new SizeBounds(self, background), threads, callbacks.functions());
         this.coordination =
                 new NodeCoordination(self, store, key -> watch(key, true).on(threads));
-        this.functions = new NodeFunctions(
-                self, store, context.router(), context.channel().rpc(), coordinators, callbacks.functions());
+        NodeFunctions nodeFunctions = new NodeFunctions(
+                self, store, context.router(), functionPeers(context.channel()), executor, callbacks.functions());
+        context.channel().rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
+        this.functions = nodeFunctions;
+    }
+
+    private static NodeFunctions.Peers functionPeers(ClusterChannel channel) {
+        return new NodeFunctions.Peers() {
+            @Override
+            public void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback) {
+                channel.rpc().call(peer, RpcMethods.CALL_FUNCTION, request, timeoutNanos, callback);
+            }
+
+            @Override
+            public boolean reaches(String peer) {
+                return channel.isConnected(peer);
+            }
+        };
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {

@@ -102,7 +102,8 @@ public final class SystemEntries {
                         ReservedKeys.HISTORY_LIMITS,
                         ReservedKeys.QUEUE,
                         ReservedKeys.COMMIT,
-                        ReservedKeys.ABORT)
+                        ReservedKeys.ABORT,
+                        ReservedKeys.FUNCTION_RESULTS)
                 .stream()
                 .map(key -> new MergeChunk.Entry(key, Objects.requireNonNull(store.get(KeySlot.of(key), key))))
                 .toList();

@@ -4,8 +4,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.txn.Coordinators;
-import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
@@ -253,11 +251,7 @@ public final class NodeInspection {
 
     /** Sends a command that the public API never sends on its own. */
     public static CommandResult send(ElastickvNode node, Command.OnSlot command) {
-        return new Store(
-                        ((EmbeddedNode) node).router(),
-                        new CallbackBatcher(Runnable::run),
-                        Duration.ofSeconds(20),
-                        new Transactions(new Coordinators(System::currentTimeMillis)))
+        return new Store(((EmbeddedNode) node).router(), new CallbackBatcher(Runnable::run), Duration.ofSeconds(20))
                 .write(command)
                 .join();
     }

@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -78,11 +79,12 @@ final class StoreFixture implements AutoCloseable {
                 64 << 20,
                 Backoff.RANDOM,
                 new SystemScheduler("test"));
-        store = new Store(
-                router,
-                new CallbackBatcher(callbacks),
-                Duration.ofSeconds(20),
-                new Transactions(new Coordinators(System::currentTimeMillis)));
+        Store plain = new Store(router, new CallbackBatcher(callbacks), Duration.ofSeconds(20));
+        store = plain.with(new Transactions(
+                plain,
+                new Coordinators(System::currentTimeMillis),
+                ForkJoinPool.commonPool(),
+                ForkJoinPool.commonPool()));
     }
 
     /** Gives the router its shards, of a cluster whose members all run this version. */

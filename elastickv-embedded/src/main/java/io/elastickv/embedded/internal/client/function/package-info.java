@@ -1,4 +1,4 @@
-/** Functions that run on the node that leads their key. */
+/** Registers functions, and sends each call to the node that should run it (ADR 0047). */
 @NullMarked
 package io.elastickv.embedded.internal.client.function;
 

@@ -15,7 +15,8 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.txn.KeyQueues;
+import io.elastickv.embedded.internal.client.txn.CallExecutor;
+import io.elastickv.embedded.internal.client.txn.KeyEntry;
 import io.elastickv.embedded.internal.command.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
@@ -44,11 +45,11 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private final MapFormat<K, V> format;
     private final Store store;
     private final AsyncKeyValueStore raw;
-    private final KeyQueues queues;
+    private final CallExecutor queues;
     private final Executor functions;
 
     /** @param functions runs the functions of computations that had to wait in the queue of their key */
-    AsyncMap(StoreMap<K, V> map, Store store, KeyQueues queues, Executor functions) {
+    AsyncMap(StoreMap<K, V> map, Store store, CallExecutor queues, Executor functions) {
         this.queues = queues;
         this.functions = functions;
         this.map = map;
@@ -250,13 +251,19 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
         long deadlineNanos = store.deadlineNanos();
         CompletableFuture<Optional<V>> result = new CompletableFuture<>();
         Supplier<CompletableFuture<Optional<V>>> inTurn = () -> {
-            CompletableFuture<Optional<V>> queued =
-                    queues.call(at, entry -> apply(entry, function), functions, 0, deadlineNanos);
+            CompletableFuture<Optional<V>> queued = queues.call(
+                    store.until(deadlineNanos),
+                    List.of(at),
+                    transaction -> apply(new KeyEntry(transaction, at), function),
+                    functions);
             Futures.consume(result, done -> {}, cancelled -> queued.cancel(false));
             return queued.whenCompleteAsync((done, failure) -> {}, store::callback);
         };
         Futures.consume(
-                map.bounded(store, 1, queues.isBusy(at) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
+                map.bounded(
+                        store,
+                        1,
+                        queues.isBusy(List.of(at)) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
                 result::complete,
                 result::completeExceptionally);
         return result;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.client.map;
 
 import io.elastickv.api.Backups;
-import io.elastickv.embedded.internal.client.txn.KeyQueues;
+import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import java.util.concurrent.Executor;
 
@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 public record MapServices(
         ChangePolls polls,
         Backups backups,
-        KeyQueues computations,
+        CallExecutor computations,
         SizeBounds bounds,
         Executor threads,
         Executor functions) {}

@@ -1,91 +1,124 @@
 package io.elastickv.embedded.internal.client.txn;
 
-import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
-import io.elastickv.api.Expiry;
-import io.elastickv.api.Functions;
-import io.elastickv.api.PutOptions;
-import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.api.Fence;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
-import java.util.Optional;
-import java.util.function.Function;
+import io.elastickv.embedded.internal.command.ExpiryRule;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A key during a round: its value after the functions so far, and a write for each that has changed it, so that watches
- * see them all.
+ * The uncommitted state of one attempt: the keys that its calls have read, and the writes of the calls that have
+ * finished. Each call sees the writes of the calls before it. Every call's writes are committed as separate steps, so
+ * that watches see each change. Only one thread at a time may use an instance.
  */
-final class Draft implements Functions.Entry {
-    private record State(Optional<Bytes> value, Expiry expiry) {}
+final class Draft {
 
-    private final Bytes key;
-    private final Batch.Builder batch;
-    private State state;
-    private boolean changed;
-    private long bytes;
+    /** An expiry time that is at most this far in the future may have passed by the time of the commit. */
+    private static final long IMMINENT_EXPIRY_MILLIS = 10_000;
 
-    Draft(Bytes key, Optional<VersionedValue> found) {
-        this.key = key;
-        this.batch = Batch.builder()
-                .require(
-                        key,
-                        Condition.versionIs(found.map(VersionedValue::version).orElse(0L)));
-        this.state = new State(found.map(VersionedValue::value), Expiry.keep());
-    }
+    /**
+     * The state of a key after an uncommitted write.
+     *
+     * @param value the new value, or null if the key is deleted
+     * @param version the stored version if only the expiry has changed so far, and otherwise 0
+     * @param onlyExpiry whether this write leaves the value unchanged
+     */
+    record Write(@Nullable Bytes value, ExpiryChange expiry, long version, boolean onlyExpiry) {
+        static final Write DELETION = new Write(null, ExpiryChange.NEVER, 0, false);
 
-    /** If the function throws, it has changed nothing. */
-    <T> T apply(Function<Functions.Entry, T> function) {
-        State before = state;
-        changed = false;
-        try {
-            T answer = function.apply(this);
-            if (changed) {
-                addWrite();
+        int valueBytes() {
+            return value == null || onlyExpiry ? 0 : value.length();
+        }
+
+        Command.Step toStep(Bytes key) {
+            byte[] array = UnsafeBytes.array(key);
+            if (value == null) {
+                return new Command.Delete(array, Precondition.ALWAYS, false);
             }
-            return answer;
-        } catch (RuntimeException | Error e) {
-            state = before;
-            throw e;
+            return onlyExpiry
+                    ? new Command.Expire(array, expiry, ExpiryRule.ALWAYS)
+                    : new Command.Put(array, UnsafeBytes.array(value), Precondition.ALWAYS, expiry, false);
         }
     }
 
-    private void addWrite() {
-        bytes += key.length() + state.value.map(Bytes::length).orElse(0);
-        state.value.ifPresentOrElse(
-                value -> batch.put(key, value, PutOptions.defaults().expiry(state.expiry)), () -> batch.delete(key));
+    final ReadSet reads = new ReadSet();
+
+    /** The keys whose stored state a call has used. A key that was only fetched in advance is not among them. */
+    final Set<Bytes> readKeys = new LinkedHashSet<>();
+
+    final Set<Fence> fences = new LinkedHashSet<>();
+
+    private final Map<Bytes, Write> latestWrites = new LinkedHashMap<>();
+    private final List<Command.Step> steps = new ArrayList<>();
+
+    /** No watch sees a system entry, so only its last write is committed. */
+    private final Map<Bytes, Write> systemWrites = new LinkedHashMap<>();
+
+    private long bytes;
+    private boolean hasImminentExpiry;
+
+    /** Returns the latest write of a key by a finished call, or null if there is none. */
+    @Nullable
+    Write latestWrite(Bytes key) {
+        Write write = latestWrites.get(key);
+        return write != null ? write : systemWrites.get(key);
     }
 
-    @Override
-    public Bytes key() {
-        return key;
+    /** Returns the application's keys that finished calls have written. */
+    Set<Bytes> writtenKeys() {
+        return latestWrites.keySet();
     }
 
-    @Override
-    public Optional<Bytes> value() {
-        return state.value;
+    /** Adds a write of a call that has finished. */
+    void add(Bytes key, Write write, long wallMillis) {
+        if (ReservedKeys.isSystem(UnsafeBytes.array(key))) {
+            Write replaced = systemWrites.put(key, write);
+            bytes += write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes());
+            return;
+        }
+        latestWrites.put(key, write);
+        steps.add(write.toStep(key));
+        bytes += key.length() + write.valueBytes();
+        hasImminentExpiry |= write.expiry instanceof ExpiryChange.At at
+                ? at.epochMillis() <= wallMillis + IMMINENT_EXPIRY_MILLIS
+                : write.expiry instanceof ExpiryChange.After after && after.millis() <= 0;
     }
 
-    @Override
-    public void set(Bytes value, Expiry expiry) {
-        ApiMapping.checkValue(value);
-        state = new State(
-                Optional.of(value), ApiMapping.toCommand(expiry) instanceof ExpiryChange.Keep ? state.expiry : expiry);
-        changed = true;
+    /**
+     * Returns whether a write may already have expired when it is committed. Only the shard's log decides that, so a
+     * further call could not be told whether the key exists. Such a call must wait for the next draft.
+     */
+    boolean hasImminentExpiry() {
+        return hasImminentExpiry;
     }
 
-    @Override
-    public void delete() {
-        state = new State(Optional.empty(), Expiry.never());
-        changed = true;
-    }
-
-    /** Of the writes so far. */
+    /** Returns the total size of the keys and values to write. */
     long bytes() {
         return bytes;
     }
 
-    Batch toBatch() {
-        return batch.build();
+    boolean hasWrites() {
+        return !steps.isEmpty() || !systemWrites.isEmpty();
+    }
+
+    /** Returns the writes, on the conditions that the reads are still valid and the fences are still held. */
+    SlotBatches toBatches(Store store) {
+        SlotBatches batches = new SlotBatches();
+        steps.forEach(batches::add);
+        systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));
+        reads.requireUnchanged(store, readKeys, batches);
+        fences.forEach(batches::require);
+        return batches;
     }
 }

@@ -2,14 +2,14 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionQuery;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,18 +19,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an attempt has read, all as of one moment. After each read it looks at the other keys again: if none has changed
- * since it was read, all had these values in between. For one thread.
+ * The stored values that an attempt has read. All of them belong to one consistent snapshot: after each read, the
+ * earlier keys are checked again. Only one thread at a time may use an instance.
  */
 final class ReadSet {
     /** @param version of its slot, when it was read */
     private record Read(@Nullable StoredValue value, long version, long unchangedSince) {
+        boolean isConfirmedBy(Read later) {
+            return later.unchangedSince <= version && later.asCondition().equals(asCondition());
+        }
+
         Precondition asCondition() {
             return value == null
                     ? Precondition.ABSENT
@@ -38,80 +41,93 @@ final class ReadSet {
         }
     }
 
-    /** Locks keys before they are read; gives whether it has. */
-    interface Locking {
-        CompletableFuture<Boolean> lock(List<Bytes> keys);
-    }
-
-    private final Store store;
-    private final long deadlineNanos;
-    private final @Nullable Locking locking;
     private final Map<Bytes, Read> reads = new LinkedHashMap<>();
 
-    /** @param locking null for none; otherwise writers wait for it, so it must not wait for them */
-    ReadSet(Store store, long deadlineNanos, @Nullable Locking locking) {
-        this.locking = locking;
-        this.store = store;
-        this.deadlineNanos = deadlineNanos;
+    static boolean areInOneSlot(Collection<Bytes> keys) {
+        return keys.stream().mapToInt(KeySlot::of).distinct().count() == 1;
     }
 
-    /** Reads those that it has not; returns whether all are still of one moment. */
-    boolean read(Collection<Bytes> keys) {
-        List<Bytes> fresh =
-                keys.stream().filter(key -> !reads.containsKey(key)).distinct().toList();
-        if (fresh.isEmpty()) {
-            return true;
+    boolean contains(Bytes key) {
+        return reads.containsKey(key);
+    }
+
+    /** Returns the value of a key that was read, or null if the key does not exist. */
+    @Nullable
+    StoredValue value(Bytes key) {
+        return Objects.requireNonNull(reads.get(key)).value;
+    }
+
+    /** Reads keys that were not read before. The result is false if the reads are no longer a consistent snapshot. */
+    CompletableFuture<Boolean> read(Store store, Collection<Bytes> keys) {
+        boolean oneSlot = areInOneSlot(keys);
+        if (oneSlot && reads.isEmpty() && !store.isActive(ClusterVersion.SECOND)) {
+            return readPlainly(store, keys, ReadConsistency.linearizable());
         }
-        Locking locks = locking;
-        if (locks != null && !store.await(false, here -> locks.lock(fresh))) {
-            return false;
-        }
-        Map<Bytes, Read> all = new LinkedHashMap<>(reads);
-        all.putAll(observe(fresh, true));
-        boolean oneSlot = fresh.stream().map(KeySlot::of).distinct().count() == 1;
-        for (Map.Entry<Bytes, Read> again :
-                observe((oneSlot ? reads : all).keySet(), false).entrySet()) {
-            Read before = Objects.requireNonNull(all.get(again.getKey()));
-            if (again.getValue().unchangedSince > before.version
-                    || !again.getValue().asCondition().equals(before.asCondition())) {
-                return false;
+        long deadlineNanos = store.deadlineNanos();
+        return observe(store, keys, true).thenCompose(fresh -> {
+            Map<Bytes, Read> toCheck = new LinkedHashMap<>(reads);
+            if (!oneSlot) {
+                toCheck.putAll(fresh);
             }
-        }
-        reads.putAll(all);
-        return true;
+            return observe(store.until(deadlineNanos), toCheck.keySet(), false).thenApply(again -> {
+                reads.putAll(fresh);
+                return toCheck.entrySet().stream()
+                        .allMatch(before ->
+                                before.getValue().isConfirmedBy(Objects.requireNonNull(again.get(before.getKey()))));
+            });
+        });
     }
 
-    private Map<Bytes, Read> observe(Collection<Bytes> keys, boolean withValues) {
+    /** Makes the first read, for keys of one slot, from a replica that may be behind. The commit validates the read. */
+    CompletableFuture<Boolean> readUnconfirmed(Store store, Collection<Bytes> keys) {
+        return readPlainly(store, keys, ReadConsistency.local());
+    }
+
+    private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> keys, ReadConsistency consistency) {
+        List<byte[]> arrays = keys.stream().map(UnsafeBytes::array).toList();
+        return store.readKeys(KeySlot.of(arrays.get(0)), arrays, consistency).thenApply(found -> {
+            int index = 0;
+            for (Bytes key : keys) {
+                StoredValue value = found.values().get(index++);
+                long version = value == null ? 0 : value.version();
+                reads.put(key, new Read(value, version, version));
+            }
+            return true;
+        });
+    }
+
+    private static CompletableFuture<Map<Bytes, Read>> observe(
+            Store store, Collection<Bytes> keys, boolean withValues) {
         List<TransactionQuery.Observe> queries = new ArrayList<>();
         keys.stream()
                 .map(UnsafeBytes::array)
                 .collect(Collectors.groupingBy(KeySlot::of))
-                .forEach((slot, ofSlot) -> queries.add(
-                        new TransactionQuery.Observe(slot, ofSlot, withValues, withValues && locking == null)));
-        Iterator<TransactionAnswer.Observed> answers = store.until(deadlineNanos)
-                .await(
-                        false,
-                        here -> Futures.all(queries.stream()
-                                .map(query -> here.direct().read(query, TransactionAnswer.Observed.class))))
-                .iterator();
-        Map<Bytes, Read> seen = new HashMap<>();
-        for (TransactionQuery.Observe query : queries) {
-            TransactionAnswer.Observed answer = answers.next();
-            Iterator<byte[]> asked = query.keys().iterator();
-            answer.keys()
-                    .forEach(key -> seen.put(
-                            UnsafeBytes.wrap(asked.next()),
-                            new Read(key.value(), answer.version(), key.unchangedSince())));
+                .forEach((slot, ofSlot) -> queries.add(new TransactionQuery.Observe(slot, ofSlot, withValues, false)));
+        return Futures.all(queries.stream().map(query -> store.read(query, TransactionAnswer.Observed.class)))
+                .thenApply(answers -> {
+                    Map<Bytes, Read> seen = new HashMap<>();
+                    for (int i = 0; i < queries.size(); i++) {
+                        TransactionAnswer.Observed answer = answers.get(i);
+                        Iterator<byte[]> asked = queries.get(i).keys().iterator();
+                        answer.keys()
+                                .forEach(key -> seen.put(
+                                        UnsafeBytes.wrap(asked.next()),
+                                        new Read(key.value(), answer.version(), key.unchangedSince())));
+                    }
+                    return seen;
+                });
+    }
+
+    /** Adds the conditions that the given keys, which were read, have not changed. */
+    void requireUnchanged(Store store, Collection<Bytes> keys, SlotBatches batches) {
+        boolean firstVersion = !store.isActive(ClusterVersion.SECOND);
+        for (Bytes key : keys) {
+            Read read = Objects.requireNonNull(reads.get(key));
+            batches.require(
+                    UnsafeBytes.array(key),
+                    firstVersion && read.value != null
+                            ? new Precondition.VersionIs(read.value.version())
+                            : read.asCondition());
         }
-        return seen;
-    }
-
-    /** Of a key that was read. */
-    Optional<VersionedValue> value(Bytes key) {
-        return Optional.ofNullable(reads.get(key)).map(Read::value).map(ApiMapping::toApiValue);
-    }
-
-    void requireUnchanged(SlotBatches batches) {
-        reads.forEach((key, read) -> batches.require(UnsafeBytes.array(key), read.asCondition()));
     }
 }

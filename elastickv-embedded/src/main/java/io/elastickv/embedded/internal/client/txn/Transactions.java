@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Fence;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.ApiMapping;
@@ -11,104 +10,104 @@ import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionResult;
+import io.elastickv.embedded.internal.common.Futures;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the transactions of a node until they get through. Thread-safe. */
+/** Implements the store's transactions, snapshots and fenced batches on the {@link CallExecutor}. Thread-safe. */
 public final class Transactions implements Store.AcrossSlots {
-    /** After so many an attempt locks what it reads, or writers could spoil all of them. */
-    private static final int OPTIMISTIC_ATTEMPTS = 3;
 
-    /** One conflict may be chance. */
-    private static final int ATTEMPTS_OUT_OF_TURN = 2;
+    /** A body blocks its thread while it reads, so this limits the threads of asynchronous transactions. */
+    private static final int MAX_RUNNING_BODIES = 64;
 
     private final Coordinators coordinators;
-    private final KeyTurns turns = new KeyTurns();
+    private final Executor bodyThreads;
+    private final Executor functionThreads;
+    private final CallExecutor executor;
 
-    public Transactions(Coordinators coordinators) {
+    /**
+     * Creates the transactions of a node.
+     *
+     * @param threads runs each task on a thread of its own; used for asynchronous transactions, whose bodies block
+     * @param functionThreads runs the asynchronous bodies with declared keys, which usually do not block
+     */
+    public Transactions(Store store, Coordinators coordinators, Executor threads, Executor functionThreads) {
         this.coordinators = coordinators;
+        this.bodyThreads = new LimitedExecutor(threads, MAX_RUNNING_BODIES);
+        this.functionThreads = functionThreads;
+        this.executor = new CallExecutor(store, coordinators);
+    }
+
+    public CallExecutor executor() {
+        return executor;
+    }
+
+    /** Validates the keys that a caller has declared, and returns them without duplicates. */
+    public static List<Bytes> checkKeys(Collection<Bytes> keys) {
+        List<Bytes> distinct = List.copyOf(new LinkedHashSet<>(keys));
+        CallSize.checkDeclared(distinct);
+        return distinct;
     }
 
     @Override
-    public <T extends @Nullable Object> T transact(Store store, Function<Transaction, T> body) {
-        CompletableFuture<Boolean> end = new CompletableFuture<>();
-        try {
-            return untilCommitted(store, body, end);
-        } finally {
-            end.complete(true);
+    public <T extends @Nullable Object> T transact(Store store, Collection<Bytes> keys, Function<Transaction, T> body) {
+        List<Bytes> declared = checkKeys(keys);
+        if (declared.isEmpty()) {
+            return runAlone(store, QueuedCall.Kind.ALONE, declared, body);
         }
+        return BodyFailure.unwrap(
+                () -> store.await(true, here -> executor.call(here, declared, BodyFailure.wrap(body), here::callback)));
     }
 
-    private <T extends @Nullable Object> T untilCommitted(
-            Store store, Function<Transaction, T> body, CompletableFuture<Boolean> end) {
-        long deadlineNanos = store.deadlineNanos();
-        long beganMillis = coordinators.nowMillis();
-        for (int number = 0; ; number++) {
-            Coordinator coordinator = coordinators.begin(store, beganMillis, deadlineNanos);
-            KeyLocks locks = new KeyLocks(store, coordinator, deadlineNanos);
-            TransactionAttempt attempt = new TransactionAttempt(
-                    new ReadSet(store, deadlineNanos, locking(number, locks, KeyLocks.Purpose.UPDATE)));
-            try (locks) {
-                T result = body.apply(attempt);
-                if (!attempt.isSpoilt() && commits(store, attempt, coordinator, locks, deadlineNanos)) {
-                    return result;
-                }
-            } catch (RuntimeException e) {
-                if (!attempt.isSpoilt()) {
-                    throw e;
-                }
-            } finally {
-                attempt.end();
+    /** Runs the body on the calling thread. The call needs no timer, because each of its steps has a deadline. */
+    private <T extends @Nullable Object> T runAlone(
+            Store store, QueuedCall.Kind kind, List<Bytes> keys, Function<Transaction, T> body) {
+        Function<Transaction, T> recorded = BodyFailure.wrap(body);
+        return BodyFailure.unwrap(() -> store.await(
+                kind != QueuedCall.Kind.SNAPSHOT,
+                here -> executor.submit(
+                        new QueuedCall<>(kind, keys, recorded::apply, here::callback, here), () -> {})));
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
+            Store store, Collection<Bytes> keys, Function<Transaction, T> body) {
+        Objects.requireNonNull(body, "body");
+        return Futures.guarded(() -> {
+                    List<Bytes> declared = checkKeys(keys);
+                    return declared.isEmpty()
+                            ? executor.submitWithTimer(
+                                    new QueuedCall<>(QueuedCall.Kind.ALONE, declared, body::apply, bodyThreads, store),
+                                    0)
+                            : executor.call(store, declared, body, functionThreads);
+                })
+                .whenCompleteAsync((result, failure) -> {}, store::callback);
+    }
+
+    @Override
+    public Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys) {
+        CallSize size = new CallSize(List.of());
+        for (Bytes key : keys) {
+            ApiMapping.checkKey(key);
+            size.add(key, 0);
+        }
+        List<Bytes> copy = List.copyOf(keys);
+        return runAlone(store, QueuedCall.Kind.SNAPSHOT, copy, transaction -> {
+            Map<Bytes, VersionedValue> values = new LinkedHashMap<>();
+            for (Bytes key : transaction.getAll(copy).keySet()) {
+                values.put(key, transaction.getVersioned(key).orElseThrow());
             }
-            if (number + 1 == ATTEMPTS_OUT_OF_TURN) {
-                awaitTurn(store, turns.take(attempt.keys(), end), deadlineNanos);
-            }
-            backOff(store, number, deadlineNanos);
-        }
-    }
-
-    /** For half of its time at most, as the one before may be slow. */
-    private static void awaitTurn(Store store, CompletableFuture<List<Boolean>> turn, long deadlineNanos) {
-        Runnable cancel = store.direct().after((deadlineNanos - System.nanoTime()) / 2, () -> turn.complete(List.of()));
-        store.await(false, here -> turn);
-        cancel.run();
-    }
-
-    private static ReadSet.@Nullable Locking locking(int attempt, KeyLocks locks, KeyLocks.Purpose purpose) {
-        return attempt < OPTIMISTIC_ATTEMPTS ? null : keys -> locks.lock(keys, purpose);
-    }
-
-    private static void backOff(Store store, int attempt, long deadlineNanos) {
-        store.await(false, here -> here.backOff(attempt, deadlineNanos));
-    }
-
-    private static boolean commits(
-            Store store, TransactionAttempt attempt, Coordinator coordinator, KeyLocks locks, long deadlineNanos) {
-        SlotBatches batches = attempt.toBatches();
-        if (batches == null || TwoPhaseCommit.isApplied(store.await(true, here -> coordinator.commit(batches)))) {
-            locks.close(); // its locks must not hold up the eviction that it may wait for
-            attempt.committed(store, deadlineNanos);
-            return true;
-        }
-        for (Fence fence : attempt.fences()) {
-            SlotBatches check = new SlotBatches();
-            check.require(fence);
-            if (store.await(
-                    false,
-                    here -> coordinator
-                            .commit(check)
-                            .handle((result, failure) -> failure == null && !TwoPhaseCommit.isApplied(result)))) {
-                throw ApiMapping.invalid("fencing token " + fence.token() + " of " + fence.name()
-                        + " is not held any more; acquire a new grant before writing");
-            }
-        }
-        return false;
+            return Collections.unmodifiableMap(values);
+        });
     }
 
     @Override
@@ -129,26 +128,5 @@ public final class Transactions implements Store.AcrossSlots {
                                         .thenCompose(over ->
                                                 untilDecided(store, batches, beganMillis, attempt + 1, deadlineNanos))
                                 : CompletableFuture.completedFuture(result));
-    }
-
-    @Override
-    public Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys) {
-        TransactionAttempt.checkSize(
-                keys.size(), keys.stream().mapToLong(Bytes::length).sum());
-        keys.forEach(ApiMapping::checkKey);
-        long deadlineNanos = store.deadlineNanos();
-        long beganMillis = coordinators.nowMillis();
-        for (int attempt = 0; ; attempt++) {
-            try (KeyLocks locks =
-                    new KeyLocks(store, coordinators.begin(store, beganMillis, deadlineNanos), deadlineNanos)) {
-                ReadSet reads = new ReadSet(store, deadlineNanos, locking(attempt, locks, KeyLocks.Purpose.READ));
-                if (reads.read(keys)) {
-                    Map<Bytes, VersionedValue> values = new LinkedHashMap<>();
-                    keys.forEach(key -> reads.value(key).ifPresent(value -> values.put(key, value)));
-                    return Collections.unmodifiableMap(values);
-                }
-            }
-            backOff(store, attempt, deadlineNanos);
-        }
     }
 }

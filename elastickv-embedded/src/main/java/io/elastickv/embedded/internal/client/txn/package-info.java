@@ -1,4 +1,10 @@
-/** The client's side of transactions: optimistic reads and a two-phase commit (ADR 0031). */
+/**
+ * Runs transactions and functions. {@link io.elastickv.embedded.internal.client.txn.CallExecutor} queues the calls and
+ * runs their bodies on a draft (ADR 0047), and the coordinator commits the draft (ADR 0031).
+ *
+ * <p>Large because the executor, the draft, the read set and the commit share mutable state that must stay
+ * package-private.
+ */
 @NullMarked
 package io.elastickv.embedded.internal.client.txn;
 

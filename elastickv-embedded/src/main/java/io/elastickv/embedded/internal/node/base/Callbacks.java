@@ -21,6 +21,7 @@ public final class Callbacks {
     private final CallbackBatcher listening;
     private final CallbackBatcher own;
     private final CallbackBatcher functions;
+    private final Executor functionExecutor;
 
     public Callbacks(NodeConfig config, NodeThreads threads) {
         Executor given = config.calls().callbackExecutor();
@@ -29,6 +30,7 @@ public final class Callbacks {
         this.completing = new CallbackBatcher(executor);
         this.listening = new CallbackBatcher(executor);
         this.functions = new CallbackBatcher(threads.callbacks());
+        this.functionExecutor = functions::add;
         this.own = new CallbackBatcher(threads.callbacks());
     }
 
@@ -63,7 +65,7 @@ public final class Callbacks {
      * application's executor. A function may be slow, so functions never share a batch of tasks with other work.
      */
     public Executor functions() {
-        return functions::add;
+        return functionExecutor;
     }
 
     /**

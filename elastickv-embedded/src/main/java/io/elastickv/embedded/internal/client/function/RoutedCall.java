@@ -1,0 +1,224 @@
+package io.elastickv.embedded.internal.client.function;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.txn.CallId;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes one function call to the node that should run it, and repeats the call if that node fails. The copies of a call
+ * have the same ID, so at most one of them takes effect and all of them return its result. Until cluster version 3 is
+ * active, a call has no ID and is never repeated once it may have arrived. Thread-safe.
+ */
+final class RoutedCall {
+
+    private static final long LEADER_CHECK_NANOS = 250_000_000L;
+    private static final long RETRY_PAUSE_NANOS = 50_000_000L;
+
+    /**
+     * The parts of a node that all its calls use.
+     *
+     * @param store completes futures and runs timers directly, without the application's executor
+     */
+    record Context(
+            String self,
+            Store store,
+            NodeFunctions.Peers peers,
+            FunctionRoutes routes,
+            FunctionRunner runner,
+            CallChannels channels) {}
+
+    /** Completes on any thread, including an event loop. */
+    final CompletableFuture<Bytes> result = new CompletableFuture<>();
+
+    private final Context node;
+    private final Store store;
+    private final FunctionRequest request;
+    private final int slot;
+    private final long beganNanos;
+    private final long deadlineNanos;
+
+    // Only the latest copy of the call changes these fields, and its steps never run concurrently.
+    private final AtomicInteger latestCopy = new AtomicInteger();
+    private volatile @Nullable CallId id;
+
+    /** Whether an earlier copy was left without a definite answer, and may therefore still take effect. */
+    private volatile boolean inDoubt;
+
+    private volatile Runnable cancelTimer = () -> {};
+
+    RoutedCall(Context node, FunctionRequest request, long deadlineNanos) {
+        this.node = node;
+        this.store = node.store;
+        this.request = request;
+        this.slot = node.routes.slotFor(request);
+        this.beganNanos = store.nanoTime();
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /** @param failed the node on which the previous copy failed, or null */
+    void route(@Nullable String failed) {
+        if (result.isDone()) {
+            return;
+        }
+        String leader = node.routes.leaderOf(slot);
+        boolean canSend = !request.transactional() || store.isActive(ClusterVersion.THIRD);
+        boolean usable = leader != null && !leader.equals(failed) && node.peers.reaches(leader);
+        if (node.self.equals(leader) || !canSend || (!usable && node.runner.canRun(request))) {
+            runHere();
+        } else if (leader != null) {
+            send(leader);
+        } else {
+            retryOrFail(latestCopy.get(), null, unreachable());
+        }
+    }
+
+    private FunctionAnswer unreachable() {
+        return FunctionAnswer.of(
+                FunctionAnswer.Outcome.UNAVAILABLE,
+                "function " + request.name() + ": the leader of the key's shard cannot be reached, and"
+                        + " the function is not registered on this node");
+    }
+
+    private FunctionRequest nextCopy(boolean withId) {
+        CallId current = id;
+        if (withId && current == null) {
+            CallChannels.Registration registration =
+                    node.channels.begin(request.keys().get(0));
+            Futures.consume(
+                    result, value -> node.channels.end(registration), failure -> node.channels.end(registration));
+            current = registration.id;
+            id = current;
+        }
+        CallId sent = current != null && inDoubt ? current.asRepeated() : current;
+        return request.copy(deadlineNanos - store.nanoTime(), withId ? sent : null);
+    }
+
+    private void runHere() {
+        if (!node.runner.canRun(request)) {
+            fail(ApiMapping.invalid("no function " + request.name() + " is registered on node " + node.self
+                    + " or on the leader of the key's shard; register the function on every node"));
+            return;
+        }
+        // Client sessions already make a local commit take effect only once, so a first copy needs no ID.
+        Futures.consume(node.runner.run(nextCopy(inDoubt)), this::finish, this::fail);
+    }
+
+    private void send(String target) {
+        int copy = latestCopy.get();
+        FunctionRequest sent = nextCopy(store.isActive(ClusterVersion.THIRD));
+        if (sent.id() != null) {
+            watchLeader(copy, target);
+        }
+        node.peers.call(target, ByteWriter.encode(sent), Math.max(1, sent.timeoutNanos()), new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                answered(copy, target, ByteReader.decode("an answer", answer, FunctionAnswer::read));
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                FunctionAnswer noAnswer =
+                        FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer");
+                retryOrFail(copy, target, failure == RpcFailure.NO_ANSWER ? noAnswer : unreachable());
+            }
+        });
+    }
+
+    /** Repeats the call without waiting for its timeout if the target has lost its leadership or its connection. */
+    private void watchLeader(int copy, String target) {
+        cancelTimer = store.after(LEADER_CHECK_NANOS, () -> {
+            if (result.isDone() || latestCopy.get() != copy || !mayRepeat()) {
+                return;
+            }
+            String leader = node.routes.leaderOf(slot);
+            if ((leader == null || leader.equals(target)) && node.peers.reaches(target)) {
+                watchLeader(copy, target);
+            } else {
+                retryOrFail(
+                        copy,
+                        target,
+                        FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer"));
+            }
+        });
+    }
+
+    private void answered(int copy, String target, FunctionAnswer answer) {
+        if (answer.recorded()) {
+            finish(answer); // This outcome is final, whichever copy reports it.
+        } else if (answer.outcome() == FunctionAnswer.Outcome.UNKNOWN
+                || answer.outcome() == FunctionAnswer.Outcome.UNAVAILABLE) {
+            retryOrFail(copy, target, answer);
+        } else if (endCopy(copy)) {
+            if (answer.outcome() == FunctionAnswer.Outcome.NOT_REGISTERED) {
+                runHere();
+            } else {
+                finish(answer);
+            }
+        }
+    }
+
+    /** Returns false if the copy has already been given up. */
+    private boolean endCopy(int copy) {
+        boolean latest = latestCopy.compareAndSet(copy, copy + 1);
+        if (latest) {
+            cancelTimer.run();
+        }
+        return latest;
+    }
+
+    private boolean mayRepeat() {
+        long nowNanos = store.nanoTime();
+        return !store.hasEnded()
+                && deadlineNanos - nowNanos > RETRY_PAUSE_NANOS + (deadlineNanos - beganNanos) / 10
+                && nowNanos - beganNanos < CallId.REPEAT_WINDOW.toNanos();
+    }
+
+    private void retryOrFail(int copy, @Nullable String target, FunctionAnswer problem) {
+        if (!endCopy(copy)) {
+            return;
+        }
+        boolean unknown = problem.outcome() == FunctionAnswer.Outcome.UNKNOWN;
+        if ((unknown && id == null) || !mayRepeat()) {
+            finish(problem);
+            return;
+        }
+        inDoubt |= unknown;
+        store.after(node.runner.canRun(request) ? 0 : RETRY_PAUSE_NANOS, () -> route(target));
+    }
+
+    private void finish(FunctionAnswer answer) {
+        cancelTimer.run();
+        if (answer.contended()) {
+            node.routes.noteContention(request.name());
+        }
+        if (answer.outcome() == FunctionAnswer.Outcome.DONE) {
+            result.complete(answer.body());
+        } else if (answer.recorded()) {
+            result.completeExceptionally(answer.toException(request.name()));
+        } else {
+            fail(answer.toException(request.name()));
+        }
+    }
+
+    private void fail(Throwable failure) {
+        result.completeExceptionally(
+                inDoubt && !(failure instanceof OutcomeUnknownException)
+                        ? new OutcomeUnknownException(
+                                "function " + request.name() + " may have taken effect on a node that did not answer,"
+                                        + " and repeating the call failed: " + failure.getMessage(),
+                                failure)
+                        : failure);
+    }
+}

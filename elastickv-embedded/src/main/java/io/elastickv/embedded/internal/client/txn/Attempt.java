@@ -1,0 +1,170 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Fence;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt at an optimistic read-modify-write: reads a consistent snapshot into a {@link Draft}, and commits the
+ * draft's writes on the condition that nothing it read has changed. Under contention, the attempt locks keys before it
+ * reads them. {@link #close} may be called from any thread, and the other methods from one thread at a time.
+ */
+final class Attempt implements AutoCloseable {
+
+    final Draft draft = new Draft();
+
+    private final Store store;
+    private final Coordinators coordinators;
+    private final Coordinator coordinator;
+    private final long deadlineNanos;
+    private final KeyLocks.Purpose purpose;
+    private final @Nullable KeyLocks locks;
+    private final Set<Bytes> lockedKeys = new HashSet<>();
+
+    private boolean conflicted;
+
+    /** Whether the draft was read from a replica that may be behind, so that even a read-only draft needs a commit. */
+    private boolean unconfirmed;
+
+    private boolean closed;
+
+    /**
+     * @param store completes futures on event loops, and waits for room in the node's admission
+     * @param beganMillis the start of the first attempt, which decides who goes first in a conflict
+     * @param locking the kind of lock to take on each key that a body reads, or null to take no locks
+     */
+    Attempt(
+            Store store,
+            Coordinators coordinators,
+            long beganMillis,
+            long deadlineNanos,
+            KeyLocks.@Nullable Purpose locking) {
+        this.store = store;
+        this.coordinators = coordinators;
+        this.deadlineNanos = deadlineNanos;
+        this.coordinator = coordinators.begin(store, beganMillis, deadlineNanos);
+        this.purpose = locking == null ? KeyLocks.Purpose.READ : locking;
+        this.locks = locking == null ? null : new KeyLocks(store, coordinator, deadlineNanos);
+    }
+
+    long wallMillis() {
+        return coordinators.nowMillis();
+    }
+
+    boolean isLocking() {
+        return locks != null;
+    }
+
+    /** Returns whether a read has found a conflict. The attempt must then be repeated, whatever its bodies did. */
+    boolean isConflicted() {
+        return conflicted;
+    }
+
+    /** Locks the keys, if this attempt takes locks. The result is false if the attempt must give way to another. */
+    synchronized CompletableFuture<Boolean> lock(Collection<Bytes> keys, Predicate<Bytes> isOnlyRead) {
+        if (locks == null || closed) {
+            return CompletableFuture.completedFuture(!closed);
+        }
+        List<Bytes> missing = keys.stream().filter(lockedKeys::add).toList();
+        return missing.isEmpty() ? CompletableFuture.completedFuture(true) : locks.lock(missing, purpose);
+    }
+
+    /**
+     * Fetches the keys that the bodies are expected to read. The result is false after a conflict.
+     *
+     * @param fromLocalReplica whether keys of one slot may be read without confirming that the replica is up to date
+     */
+    CompletableFuture<Boolean> prefetch(Collection<Bytes> keys, boolean fromLocalReplica) {
+        if (keys.isEmpty()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        unconfirmed = fromLocalReplica && ReadSet.areInOneSlot(keys);
+        Store inTime = store.until(deadlineNanos);
+        return (unconfirmed ? draft.reads.readUnconfirmed(inTime, keys) : draft.reads.read(inTime, keys))
+                // If the values are too large to fetch together, the bodies fetch only the values that they use.
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof InvalidRequestException
+                        ? CompletableFuture.completedFuture(true)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /**
+     * Makes the stored state of the keys available in the draft. Blocks if a key has not been fetched yet.
+     *
+     * @throws CancellationException after a conflict
+     */
+    void read(List<Bytes> keys, long callDeadlineNanos) {
+        List<Bytes> missing = new ArrayList<>();
+        for (Bytes key : keys) {
+            draft.readKeys.add(key);
+            if (!draft.reads.contains(key)) {
+                missing.add(key);
+            }
+        }
+        if (!conflicted && !missing.isEmpty()) {
+            conflicted = !fetch(missing, callDeadlineNanos);
+        }
+        if (conflicted) {
+            throw new CancellationException("a key that the transaction read has changed; let this"
+                    + " exception propagate so that the transaction is retried");
+        }
+    }
+
+    private boolean fetch(List<Bytes> keys, long callDeadlineNanos) {
+        try {
+            return (locks == null || store.await(false, here -> lock(keys, key -> false)))
+                    && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here.direct(), keys));
+        } catch (RuntimeException e) {
+            draft.readKeys.removeAll(new HashSet<>(keys));
+            throw e;
+        }
+    }
+
+    /** Returns whether the results of the bodies are final only after {@link #commit}. */
+    boolean needsCommit() {
+        return draft.hasWrites() || !draft.fences.isEmpty() || (unconfirmed && !draft.readKeys.isEmpty());
+    }
+
+    /** Commits the draft. The result is false after a conflict, or if a fence is not held. */
+    CompletableFuture<Boolean> commit() {
+        return Futures.guarded(() -> coordinator.commit(draft.toBatches(store))).thenApply(TwoPhaseCommit::isApplied);
+    }
+
+    /** Returns the draft's fences that are certainly not held any more. */
+    CompletableFuture<List<Fence>> lostFences() {
+        return Futures.all(draft.fences.stream().map(this::ifLost))
+                .thenApply(checked -> checked.stream().flatMap(Optional::stream).toList());
+    }
+
+    private CompletableFuture<Optional<Fence>> ifLost(Fence fence) {
+        SlotBatches check = new SlotBatches();
+        check.require(fence);
+        return coordinators
+                .begin(store, wallMillis(), deadlineNanos)
+                .commit(check)
+                .handle((result, failure) -> result instanceof CommandResult.BatchDone done && !done.applied()
+                        ? Optional.of(fence)
+                        : Optional.empty());
+    }
+
+    /** Releases the locks without waiting. Idempotent. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (locks != null) {
+            locks.close();
+        }
+    }
+}

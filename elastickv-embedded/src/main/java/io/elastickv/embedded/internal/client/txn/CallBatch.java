@@ -1,0 +1,258 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Fence;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Transaction;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the first calls of a queue in one {@link Attempt}: locks and fetches their keys, runs the bodies one after the
+ * other on a shared draft, and commits the writes together. The steps run on different threads, but never concurrently.
+ */
+final class CallBatch {
+
+    /** The limits after which a batch takes no further calls. They bound the time that the first call waits. */
+    static final int MAX_CALLS = 256;
+
+    private static final long MAX_BYTES = 256 << 10;
+    private static final long MAX_RUNNING_NANOS = 20_000_000L;
+
+    final CallQueue queue;
+
+    private final CallExecutor executor;
+    private final Store store;
+    private final ContendedKeys contended;
+    private final ConflictHistory history;
+
+    /** The calls that were waiting when the batch started. */
+    private final List<QueuedCall<?>> expected;
+
+    private final Set<Bytes> declaredKeys = new LinkedHashSet<>();
+    private final List<QueuedCall<?>> calls = new ArrayList<>();
+    private final QueuedCall.Kind kind;
+    private final int maxCalls;
+    private final long beganNanos;
+    private final long deadlineNanos;
+    private final Attempt attempt;
+    private long runningUntilNanos;
+
+    /** The call whose body is running or about to run. Whoever clears this reference continues the batch. */
+    private final AtomicReference<@Nullable QueuedCall<?>> running = new AtomicReference<>();
+
+    CallBatch(
+            CallExecutor executor,
+            CallQueue queue,
+            ConflictHistory history,
+            List<QueuedCall<?>> expected,
+            int maxCalls) {
+        this.executor = executor;
+        this.store = executor.store;
+        this.contended = executor.contended;
+        this.queue = queue;
+        this.history = history;
+        this.expected = expected;
+        this.maxCalls = maxCalls;
+        this.kind = expected.get(0).kind;
+        this.beganNanos = store.nanoTime();
+        long latest = expected.get(0).deadlineNanos;
+        for (QueuedCall<?> call : expected) {
+            declaredKeys.addAll(call.keys);
+            latest = call.deadlineNanos - latest > 0 ? call.deadlineNanos : latest;
+        }
+        this.deadlineNanos = latest;
+        this.attempt = new Attempt(store, executor.coordinators, history.beganMillis(), deadlineNanos, locking());
+    }
+
+    private KeyLocks.@Nullable Purpose locking() {
+        boolean wanted = history.needsLocks() || (kind.isShared() && contended.containsAny(declaredKeys, beganNanos));
+        if (!wanted || !store.isActive(ClusterVersion.SECOND)) {
+            return null;
+        }
+        return kind == QueuedCall.Kind.SNAPSHOT ? KeyLocks.Purpose.READ : KeyLocks.Purpose.UPDATE;
+    }
+
+    void start() {
+        Set<Bytes> toRead = new LinkedHashSet<>(declaredKeys);
+        toRead.addAll(history.readKeys());
+        Set<Bytes> toLock = new LinkedHashSet<>(toRead);
+        toLock.addAll(history.writtenKeys());
+        boolean local = kind == QueuedCall.Kind.SHARED_AT_LEADER && history.conflicts() == 0 && !attempt.isLocking();
+        CompletableFuture<Boolean> fetched = Futures.guarded(() -> attempt.lock(toLock, history::isOnlyRead))
+                .thenCompose(
+                        locked -> locked ? attempt.prefetch(toRead, local) : CompletableFuture.completedFuture(false));
+        Futures.consume(
+                fetched,
+                consistent -> {
+                    if (consistent) {
+                        runningUntilNanos = store.nanoTime() + MAX_RUNNING_NANOS;
+                        runCalls(null);
+                    } else {
+                        retryAfterConflict(false);
+                    }
+                },
+                failure -> fail(expected, failure));
+    }
+
+    /** @param current the executor on which this method runs, if that is the executor of a call */
+    private void runCalls(@Nullable Executor current) {
+        while (!attempt.isConflicted()) {
+            QueuedCall<?> call = hasRoom() ? executor.takeNext(queue, this::isPreparedFor) : null;
+            if (call == null) {
+                commit();
+                return;
+            }
+            calls.add(call);
+            call.batch = this;
+            running.set(call);
+            if (call.answer.isDone()) {
+                callEnded(call);
+                return;
+            }
+            if (!call.executor.equals(current)) {
+                call.executor.execute(() -> {
+                    if (run(call)) {
+                        runCalls(call.executor);
+                    }
+                });
+                return;
+            }
+            if (!run(call)) {
+                return;
+            }
+        }
+        retryAfterConflict(false);
+    }
+
+    private boolean hasRoom() {
+        Draft draft = attempt.draft;
+        return calls.isEmpty()
+                || (calls.size() < maxCalls
+                        && draft.bytes() < MAX_BYTES
+                        && draft.readKeys.size() < Transaction.MAX_KEYS
+                        && !draft.hasImminentExpiry()
+                        && store.nanoTime() - runningUntilNanos < 0);
+    }
+
+    /** A call that arrived later can join if its keys have been fetched and the batch has about as much time. */
+    private boolean isPreparedFor(QueuedCall<?> call) {
+        return call.deadlineNanos - deadlineNanos <= call.timeoutNanos / 10 && declaredKeys.containsAll(call.keys);
+    }
+
+    /** Runs a body, and returns false if the batch was abandoned meanwhile. */
+    private boolean run(QueuedCall<?> call) {
+        if (running.get() == call) {
+            call.run(attempt);
+        }
+        return running.compareAndSet(call, null);
+    }
+
+    /**
+     * Abandons the batch if the call has ended while the batch is waiting for its body. The body may never return, or
+     * may still use the draft, so the other calls start again with a new draft.
+     */
+    void callEnded(QueuedCall<?> call) {
+        if (running.compareAndSet(call, null)) {
+            retry(history, 0);
+        }
+    }
+
+    private void commit() {
+        if (!attempt.needsCommit()) {
+            confirm();
+        } else if (shouldHaveLocked()) {
+            retry(history.after(attempt.draft, true, true), 0);
+        } else if (!calls.stream().allMatch(QueuedCall::beginCommit)) {
+            retry(history, 0);
+        } else {
+            Futures.consume(attempt.commit(), applied -> concludeCommit(applied), failure -> fail(calls, failure));
+        }
+    }
+
+    private boolean shouldHaveLocked() {
+        Draft draft = attempt.draft;
+        return !attempt.isLocking()
+                && !draft.readKeys.isEmpty()
+                && store.isActive(ClusterVersion.SECOND)
+                && contended.containsAny(draft.writtenKeys(), store.nanoTime());
+    }
+
+    private void concludeCommit(boolean applied) {
+        if (applied) {
+            confirm();
+            return;
+        }
+        calls.forEach(QueuedCall::commitRefused);
+        attempt.close();
+        Futures.consume(attempt.lostFences(), this::retryWithout, failure -> retryWithout(List.of()));
+    }
+
+    private void retryWithout(List<Fence> lostFences) {
+        if (lostFences.isEmpty()) {
+            retryAfterConflict(true);
+            return;
+        }
+        // The first call with a lost fence fails. Later calls may have required a fence only because of its writes.
+        for (QueuedCall<?> call : calls) {
+            Fence lost = lostFences.stream()
+                    .filter(call.fences()::contains)
+                    .findFirst()
+                    .orElse(null);
+            if (lost != null) {
+                call.fail(ApiMapping.invalid("fencing token " + lost.token() + " of " + lost.name()
+                        + " is not held any more; acquire a new grant before writing"));
+                break;
+            }
+        }
+        retry(history, 0);
+    }
+
+    private void confirm() {
+        // The locks must not hold up the eviction for which a call may wait.
+        attempt.close();
+        calls.forEach(call -> call.confirm(store));
+        executor.batchSucceeded(this, store.nanoTime() - beganNanos);
+    }
+
+    private void retryAfterConflict(boolean complete) {
+        ConflictHistory next = history.after(attempt.draft, complete, false);
+        if (kind != QueuedCall.Kind.SNAPSHOT) {
+            long nowNanos = store.nanoTime();
+            Set<Bytes> keys = next.writtenKeys().isEmpty() ? declaredKeys : next.writtenKeys();
+            contended.conflicted(keys, history.id(), nowNanos);
+            next = history.after(attempt.draft, complete, contended.containsAny(keys, nowNanos));
+        }
+        // The first attempt with locks waits in the leader's queue, so it needs no pause.
+        boolean queuesAtLeader = next.needsLocks() && !attempt.isLocking();
+        retry(next, queuesAtLeader ? 0 : store.scheduler().backoffNanos(history.conflicts()));
+    }
+
+    private void retry(ConflictHistory next, long pauseNanos) {
+        attempt.close();
+        calls.forEach(QueuedCall::commitRefused);
+        executor.batchFailed(this, calls, next, pauseNanos);
+    }
+
+    private void fail(List<QueuedCall<?>> affected, Throwable failure) {
+        boolean rejected = failure instanceof OverloadedException || failure instanceof InvalidRequestException;
+        if (rejected && affected.size() > 1) {
+            // One call must not fail the others. For example, a full node rejects puts but must still accept deletes.
+            executor.runSingly(queue, affected.size());
+        } else {
+            affected.forEach(call -> call.fail(failure));
+        }
+        retry(history, 0);
+    }
+}

@@ -1,0 +1,275 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Transaction;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the transactions and functions of a node (ADR 0047). Calls that have declared a common key wait in one
+ * {@link CallQueue}, run in the order of their arrival, and share commits instead of invalidating each other's reads.
+ * Calls without a common key run independently, so a slow body delays only the calls that need its keys.
+ *
+ * <p>Every commit validates what was read, so the results are correct on any node and beside any other writer.
+ * Thread-safe.
+ */
+public final class CallExecutor {
+
+    private static final int CALL_OVERHEAD_BYTES = 1024;
+
+    /** The queue that serves a declared key, and the number of unanswered calls that have declared the key. */
+    private static final class KeyUse {
+        final CallQueue queue;
+        int calls;
+
+        KeyUse(CallQueue queue) {
+            this.queue = queue;
+        }
+    }
+
+    final Store store;
+    final Coordinators coordinators;
+    final ContendedKeys contended = new ContendedKeys();
+
+    private final AtomicLong pendingBytes = new AtomicLong();
+
+    // Guarded by this.
+    private final Map<Bytes, KeyUse> keysInUse = new HashMap<>();
+    private long arrivals;
+
+    public CallExecutor(Store store, Coordinators coordinators) {
+        this.store = store.direct().patient();
+        this.coordinators = coordinators;
+    }
+
+    /** Returns whether an unanswered call on this node has declared one of the keys. */
+    public synchronized boolean isBusy(List<Bytes> keys) {
+        return keys.stream().anyMatch(keysInUse::containsKey);
+    }
+
+    /** Returns whether calls on this node or on other nodes are competing for one of the keys. */
+    public boolean isContended(List<Bytes> keys) {
+        return isBusy(keys) || contended.containsAny(keys, store.nanoTime());
+    }
+
+    /**
+     * Runs a body until one run has taken effect. The call shares commits with other calls on the same keys.
+     *
+     * @param caller supplies the timeout
+     * @param threads runs the body
+     * @return a future that completes on any thread, including an event loop. The caller must cancel the future if
+     *     {@code threads} stops running tasks.
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> call(
+            Store caller, List<Bytes> keys, Function<Transaction, T> body, Executor threads) {
+        return submitWithTimer(new QueuedCall<>(QueuedCall.Kind.SHARED, keys, body::apply, threads, caller), 0);
+    }
+
+    /**
+     * Like {@link #call}, for a registered function, which normally runs on the leader of its keys.
+     *
+     * @param id identifies the call if it may be sent more than once, and is null otherwise
+     * @param argumentBytes the size of the argument that the body keeps in memory
+     */
+    public CompletableFuture<CallResult> callFunction(
+            Store caller,
+            List<Bytes> keys,
+            @Nullable CallId id,
+            Function<Transaction, Bytes> body,
+            int argumentBytes,
+            Executor threads) {
+        List<Bytes> declared = keys;
+        Function<DraftTransaction, CallResult> run =
+                transaction -> new CallResult(CallResult.Status.RETURNED, body.apply(transaction), false);
+        if (id != null) {
+            ResultRecord record = new ResultRecord(id, KeySlot.of(keys.get(0)));
+            declared = Stream.concat(keys.stream(), Stream.of(record.key)).toList();
+            run = transaction -> record.runOnce(transaction, body);
+        }
+        return submitWithTimer(
+                new QueuedCall<>(QueuedCall.Kind.SHARED_AT_LEADER, declared, run, threads, caller), argumentBytes);
+    }
+
+    /** Queues a call that fails at its deadline even if its body is still running. */
+    <T extends @Nullable Object> CompletableFuture<T> submitWithTimer(QueuedCall<T> call, int argumentBytes) {
+        if (pendingBytes.get() > MemoryLimits.HERE.forwardedBytes()) {
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "too many function calls and transactions are waiting on this node; retry later",
+                    Duration.ofMillis(10)));
+        }
+        long bytes = (long) CALL_OVERHEAD_BYTES
+                + argumentBytes
+                + call.keys.stream().mapToLong(Bytes::length).sum();
+        pendingBytes.addAndGet(bytes);
+        Runnable cancelTimer = store.after(
+                call.deadlineNanos - store.nanoTime(),
+                () -> call.expire(
+                        store.hasEnded()
+                                ? "the node is closed"
+                                : "the call timed out because the shard did not answer or a function"
+                                        + " on the same key is slow"));
+        return submit(call, () -> {
+            cancelTimer.run();
+            pendingBytes.addAndGet(-bytes);
+        });
+    }
+
+    /** @param onEnd runs when the call has been answered or cancelled */
+    <T extends @Nullable Object> CompletableFuture<T> submit(QueuedCall<T> call, Runnable onEnd) {
+        CallQueue queue;
+        boolean idle;
+        synchronized (this) {
+            queue = enqueue(call);
+            idle = queue.runningBatches == 0;
+            queue.runningBatches += idle ? 1 : 0;
+        }
+        Runnable ended = () -> {
+            onEnd.run();
+            remove(call, queue);
+            CallBatch batch = call.batch;
+            if (batch != null) {
+                batch.callEnded(call);
+            }
+        };
+        Futures.consume(call.answer, answer -> ended.run(), failure -> ended.run());
+        if (idle) {
+            startBatch(queue);
+        }
+        return call.answer;
+    }
+
+    private CallQueue enqueue(QueuedCall<?> call) {
+        call.arrival = ++arrivals;
+        CallQueue joined = null;
+        for (Bytes key : claimedKeys(call)) {
+            KeyUse use = keysInUse.get(key);
+            if (use != null) {
+                joined = joined == null ? use.queue.current() : joined.mergeWith(use.queue.current());
+            }
+        }
+        CallQueue queue = joined != null ? joined : new CallQueue(newHistory());
+        for (Bytes key : claimedKeys(call)) {
+            keysInUse.computeIfAbsent(key, any -> new KeyUse(queue)).calls++;
+        }
+        queue.waiting.put(call.arrival, call);
+        return queue;
+    }
+
+    private static List<Bytes> claimedKeys(QueuedCall<?> call) {
+        return call.kind.isShared() ? call.keys : List.of();
+    }
+
+    private ConflictHistory newHistory() {
+        return ConflictHistory.empty(++arrivals, coordinators.nowMillis());
+    }
+
+    private synchronized void remove(QueuedCall<?> call, CallQueue queue) {
+        queue.current().waiting.remove(call.arrival);
+        for (Bytes key : claimedKeys(call)) {
+            keysInUse.computeIfPresent(key, (same, use) -> --use.calls == 0 ? null : use);
+        }
+    }
+
+    /** Starts the next batch of a queue. The caller has counted the batch in {@link CallQueue#runningBatches}. */
+    private void startBatch(CallQueue original) {
+        List<QueuedCall<?>> late = new ArrayList<>();
+        CallBatch batch = null;
+        int conflicts;
+        synchronized (this) {
+            CallQueue queue = original.current();
+            conflicts = queue.history.conflicts();
+            int maxCalls = queue.singleCalls > 0 ? 1 : CallBatch.MAX_CALLS;
+            // If queues were merged, the batch that ends last starts the next batch.
+            List<QueuedCall<?>> expected = queue.runningBatches > 1 ? List.of() : firstCalls(queue, maxCalls, late);
+            if (expected.isEmpty()) {
+                queue.runningBatches--;
+            } else {
+                queue.singleCalls = Math.max(0, queue.singleCalls - 1);
+                batch = new CallBatch(this, queue, queue.history, expected, maxCalls);
+            }
+        }
+        late.forEach(call -> call.fail(tooLate(call, conflicts)));
+        if (batch != null) {
+            batch.start();
+        }
+    }
+
+    /** Returns the calls for the next batch, and moves the calls that have too little time left to {@code late}. */
+    private List<QueuedCall<?>> firstCalls(CallQueue queue, int maxCalls, List<QueuedCall<?>> late) {
+        List<QueuedCall<?>> first = new ArrayList<>();
+        Set<Bytes> keys = new HashSet<>();
+        long nowNanos = store.nanoTime();
+        Iterator<QueuedCall<?>> waiting = queue.waiting.values().iterator();
+        while (waiting.hasNext() && first.size() < maxCalls && keys.size() < Transaction.MAX_KEYS) {
+            QueuedCall<?> call = waiting.next();
+            if (call.hasTimeFor(queue.lastBatchNanos, nowNanos)) {
+                first.add(call);
+                keys.addAll(call.keys);
+            } else {
+                late.add(call);
+                waiting.remove();
+            }
+        }
+        return first;
+    }
+
+    private static OverloadedException tooLate(QueuedCall<?> call, int conflicts) {
+        String reason = call.kind.isShared() && conflicts == 0
+                ? "the function did not run in time because other functions were queued for the same key"
+                : "the operation conflicted with concurrent writes to its keys in all " + conflicts + " attempts";
+        return new OverloadedException(reason + "; retry later", Duration.ofMillis(50));
+    }
+
+    /** Removes and returns the first call of a queue, or returns null if there is none or it is not acceptable. */
+    synchronized @Nullable QueuedCall<?> takeNext(CallQueue queue, Predicate<QueuedCall<?>> acceptable) {
+        NavigableMap<Long, QueuedCall<?>> waiting = queue.current().waiting;
+        Map.Entry<Long, QueuedCall<?>> first = waiting.firstEntry();
+        return first != null && acceptable.test(first.getValue()) ? waiting.remove(first.getKey()) : null;
+    }
+
+    synchronized void runSingly(CallQueue queue, int calls) {
+        queue.current().singleCalls = calls;
+    }
+
+    void batchSucceeded(CallBatch batch, long batchNanos) {
+        synchronized (this) {
+            CallQueue queue = batch.queue.current();
+            queue.history = newHistory();
+            queue.lastBatchNanos = batchNanos;
+        }
+        startBatch(batch.queue);
+    }
+
+    /** Returns the batch's unanswered calls to their places in the queue, and starts another batch after a pause. */
+    void batchFailed(CallBatch batch, List<QueuedCall<?>> calls, ConflictHistory history, long pauseNanos) {
+        synchronized (this) {
+            CallQueue queue = batch.queue.current();
+            queue.history = history;
+            calls.stream().filter(call -> !call.answer.isDone()).forEach(call -> queue.waiting.put(call.arrival, call));
+        }
+        if (pauseNanos == 0) {
+            startBatch(batch.queue);
+        } else {
+            store.after(pauseNanos, () -> startBatch(batch.queue));
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import java.time.Duration;
+
+/**
+ * Identifies a function call that its node may send more than once.
+ *
+ * <p>The calling node assigns each call to a channel of the slot of the call's first key. Each channel has one
+ * {@link ResultRecord}. Channels are reused, so the number of records does not grow with the number of calls.
+ *
+ * @param caller a random number that identifies the calling node until it restarts
+ * @param sequence a number that grows with each call of the caller
+ * @param endedBelow the caller no longer waits for any call on this channel that has a lower sequence number
+ * @param repeated whether an earlier copy of the call has been sent
+ */
+public record CallId(long caller, int channel, long sequence, long endedBelow, boolean repeated) implements Writable {
+
+    /** The time after a call's start during which the caller may repeat it. Results are kept five times as long. */
+    public static final Duration REPEAT_WINDOW = Duration.ofMinutes(2);
+
+    public CallId asRepeated() {
+        return new CallId(caller, channel, sequence, endedBelow, true);
+    }
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.putLong(caller)
+                .putVarint(channel)
+                .putVarint(sequence)
+                .putVarint(endedBelow)
+                .putBoolean(repeated);
+    }
+
+    public static CallId read(ByteReader in) {
+        return new CallId(
+                in.getLong(), in.getVarint(Integer.MAX_VALUE), in.getVarint(), in.getVarint(), in.getBoolean());
+    }
+}

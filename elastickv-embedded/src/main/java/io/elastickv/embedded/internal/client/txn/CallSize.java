@@ -1,0 +1,64 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.Limits;
+import io.elastickv.api.Transaction;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Counts the keys and bytes that one run of a body uses, and enforces the limits of a transaction. */
+final class CallSize {
+
+    private static final int NO_SLOT = -1;
+
+    /** Allows a value of the maximum size under a key of the maximum size. */
+    private static final long MAX_BYTES_IN_ONE_SLOT = (long) Limits.MAX_BATCH_BYTES + Limits.MAX_KEY_BYTES;
+
+    private final Set<Bytes> keys = new HashSet<>();
+    private final List<Bytes> declaredKeys;
+    private long bytes;
+
+    /** Whether all keys, including the declared keys, are known to be in {@link #slot}. */
+    private boolean inOneSlot;
+
+    private int slot = NO_SLOT;
+
+    /** @param declaredKeys if these keys are all in one slot, a body that stays there has the limits of a batch */
+    CallSize(List<Bytes> declaredKeys) {
+        this.declaredKeys = declaredKeys;
+    }
+
+    /** Checks the keys that a caller has named in advance. */
+    static void checkDeclared(List<Bytes> keys) {
+        CallSize size = new CallSize(keys);
+        for (Bytes key : keys) {
+            ApiMapping.checkKey(key);
+            size.add(key, 0);
+        }
+    }
+
+    void add(Bytes key, int addedValueBytes) {
+        bytes += addedValueBytes + (keys.add(key) ? key.length() : 0);
+        if (keys.size() <= Transaction.MAX_KEYS && bytes <= Transaction.MAX_BYTES) {
+            return;
+        }
+        if (slot == NO_SLOT && !declaredKeys.isEmpty()) {
+            slot = KeySlot.of(declaredKeys.get(0));
+            inOneSlot = Stream.concat(declaredKeys.stream(), keys.stream()).allMatch(each -> KeySlot.of(each) == slot);
+        }
+        inOneSlot &= KeySlot.of(key) == slot;
+        if (!inOneSlot) {
+            throw ApiMapping.invalid("the transaction uses " + keys.size() + " keys and " + bytes
+                    + " bytes, but the limits are " + Transaction.MAX_KEYS + " keys and " + Transaction.MAX_BYTES
+                    + " bytes; split it into smaller transactions");
+        }
+        if (bytes > MAX_BYTES_IN_ONE_SLOT) {
+            throw ApiMapping.invalid("the transaction uses " + bytes + " bytes, but the limit within one slot is "
+                    + Limits.MAX_BATCH_BYTES + " bytes; split it into smaller transactions");
+        }
+    }
+}

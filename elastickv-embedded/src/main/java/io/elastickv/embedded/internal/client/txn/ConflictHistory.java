@@ -1,0 +1,56 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Transaction;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * What the failed attempts of a transaction, or of a queue of calls, have found out. The history decides whether the
+ * next attempt takes locks, and which keys it locks and fetches in advance. Immutable.
+ *
+ * @param id identifies the series of attempts
+ * @param beganMillis the start of the first attempt
+ * @param conflicts the number of attempts that have failed
+ * @param mustLock whether the keys are known to be contended
+ * @param readKeys the keys that the next attempt will probably read
+ * @param writtenKeys the keys that the next attempt may write
+ */
+record ConflictHistory(
+        long id, long beganMillis, int conflicts, boolean mustLock, Set<Bytes> readKeys, Set<Bytes> writtenKeys) {
+
+    /** After this many conflicts an attempt takes locks, because other writers could otherwise starve it. */
+    private static final int OPTIMISTIC_ATTEMPTS = 3;
+
+    static ConflictHistory empty(long id, long beganMillis) {
+        return new ConflictHistory(id, beganMillis, 0, false, Set.of(), Set.of());
+    }
+
+    boolean needsLocks() {
+        return mustLock || conflicts >= OPTIMISTIC_ATTEMPTS;
+    }
+
+    /**
+     * Returns the history after another failed attempt.
+     *
+     * @param complete whether all bodies ran to their end, so that the draft shows which keys they write
+     * @param contended whether other transactions have recently had conflicts on the same keys
+     */
+    ConflictHistory after(Draft draft, boolean complete, boolean contended) {
+        Set<Bytes> read = new LinkedHashSet<>(draft.readKeys);
+        Set<Bytes> written = new LinkedHashSet<>(draft.writtenKeys());
+        if (!complete) {
+            // An interrupted body might have written any key that it read, except keys that it only read last time.
+            read.stream().filter(key -> !isOnlyRead(key)).forEach(written::add);
+            if (readKeys.size() + writtenKeys.size() <= 2 * Transaction.MAX_KEYS) {
+                read.addAll(readKeys);
+                written.addAll(writtenKeys);
+            }
+        }
+        return new ConflictHistory(id, beganMillis, conflicts + 1, mustLock || contended, read, written);
+    }
+
+    boolean isOnlyRead(Bytes key) {
+        return readKeys.contains(key) && !writtenKeys.contains(key);
+    }
+}

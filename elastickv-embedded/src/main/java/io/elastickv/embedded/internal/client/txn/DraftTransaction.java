@@ -1,0 +1,219 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Fence;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link Transaction} that one run of a body receives. The writes stay in this object until the body has returned,
+ * so a body that throws an exception changes nothing.
+ */
+final class DraftTransaction implements Transaction {
+
+    private final Attempt attempt;
+    private final Draft draft;
+    private final long deadlineNanos;
+    private final CallSize size;
+    private final Map<Bytes, Draft.Write> writes = new LinkedHashMap<>();
+    private final Set<Fence> fences = new LinkedHashSet<>();
+    private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
+    private boolean ended;
+
+    DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos) {
+        this.attempt = attempt;
+        this.draft = attempt.draft;
+        this.size = size;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    private void use(Bytes key, int addedValueBytes) {
+        if (ended) {
+            throw new IllegalStateException(
+                    "the transaction has ended; use the Transaction object only inside the transaction body");
+        }
+        ApiMapping.checkKey(key);
+        size.add(key, addedValueBytes);
+    }
+
+    private Draft.@Nullable Write latestWrite(Bytes key) {
+        Draft.Write own = writes.get(key);
+        return own != null ? own : draft.latestWrite(key);
+    }
+
+    private @Nullable StoredValue stored(Bytes key) {
+        attempt.read(List.of(key), deadlineNanos);
+        return draft.reads.value(key);
+    }
+
+    /** Reads a key without checking limits. The key may be a system key. */
+    @Nullable
+    Bytes value(Bytes key) {
+        Draft.Write write = latestWrite(key);
+        if (write != null) {
+            return write.value();
+        }
+        StoredValue stored = stored(key);
+        return stored == null ? null : UnsafeBytes.wrap(stored.value());
+    }
+
+    @Override
+    public Optional<Bytes> get(Bytes key) {
+        use(key, 0);
+        return Optional.ofNullable(value(key));
+    }
+
+    @Override
+    public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
+        keys.forEach(key -> use(key, 0));
+        attempt.read(keys.stream().filter(key -> latestWrite(key) == null).toList(), deadlineNanos);
+        Map<Bytes, Bytes> values = new LinkedHashMap<>();
+        for (Bytes key : keys) {
+            Bytes value = value(key);
+            if (value != null) {
+                values.put(key, value);
+            }
+        }
+        return values;
+    }
+
+    @Override
+    public <K, V> Optional<V> get(DistributedMap<K, V> map, K key) {
+        Bytes storeKey = map.storeKey(key);
+        return get(storeKey).map(value -> TransactionalMap.of(map).decodeValue(storeKey, value));
+    }
+
+    @Override
+    public <K, V> Map<K, V> getAll(DistributedMap<K, V> map, Collection<? extends K> keys) {
+        TransactionalMap<K, V> own = TransactionalMap.of(map);
+        Map<Bytes, K> byStoreKey = new LinkedHashMap<>();
+        keys.forEach(key -> byStoreKey.put(map.storeKey(key), key));
+        Map<K, V> values = new LinkedHashMap<>();
+        getAll(byStoreKey.keySet())
+                .forEach((storeKey, value) ->
+                        values.put(Objects.requireNonNull(byStoreKey.get(storeKey)), own.decodeValue(storeKey, value)));
+        return values;
+    }
+
+    @Override
+    public Optional<VersionedValue> getVersioned(Bytes key) {
+        use(key, 0);
+        Draft.Write write = latestWrite(key);
+        if (write == null) {
+            return Optional.ofNullable(stored(key)).map(ApiMapping::toApiValue);
+        }
+        Bytes value = write.value();
+        if (value == null) {
+            return Optional.empty();
+        }
+        StoredValue stored = write.expiry() instanceof ExpiryChange.Keep ? stored(key) : null;
+        long expiresAtMillis = write.expiry() instanceof ExpiryChange.At at
+                ? Math.max(1, at.epochMillis())
+                : ExpiryChange.timeAfter(
+                        write.expiry(), stored == null ? 0 : stored.expiresAtMillis(), attempt.wallMillis());
+        return Optional.of(
+                ApiMapping.toApiValue(new StoredValue(UnsafeBytes.array(value), write.version(), expiresAtMillis)));
+    }
+
+    @Override
+    public void put(Bytes key, Bytes value, Expiry expiry) {
+        ApiMapping.checkValue(value);
+        ExpiryChange change = ApiMapping.toCommand(expiry);
+        Draft.Write before = latestWrite(key);
+
+        write(
+                key,
+                new Draft.Write(
+                        value,
+                        before != null && change instanceof ExpiryChange.Keep ? before.expiry() : change,
+                        0,
+                        false));
+    }
+
+    @Override
+    public <K, V> void put(DistributedMap<K, V> map, K key, V value) {
+        TransactionalMap<K, V> own = TransactionalMap.of(map);
+        put(map.storeKey(key), own.encodeValue(value), own.expiryOr(Expiry.never()));
+        putsByMap.merge(own, 1, Integer::sum);
+    }
+
+    @Override
+    public boolean expire(Bytes key, Expiry expiry) {
+        ExpiryChange change = ApiMapping.toCommand(expiry);
+        VersionedValue present = getVersioned(key).orElse(null);
+        if (present != null && !(change instanceof ExpiryChange.Keep)) {
+            Draft.Write own = writes.get(key);
+            write(key, new Draft.Write(present.value(), change, present.version(), own == null || own.onlyExpiry()));
+        }
+        return present != null;
+    }
+
+    @Override
+    public void delete(Bytes key) {
+        write(key, Draft.Write.DELETION);
+    }
+
+    private void write(Bytes key, Draft.Write write) {
+        Draft.Write replaced = writes.get(key);
+        use(key, write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes()));
+        writes.put(key, write);
+    }
+
+    /** Writes a system entry, which does not count against the limits. */
+    void putSystemEntry(Bytes key, Bytes value, ExpiryChange expiry) {
+        writes.put(key, new Draft.Write(value, expiry, 0, false));
+    }
+
+    @Override
+    public void require(Fence fence) {
+        use(Bytes.utf8(fence.name()), 0);
+        ApiMapping.checkName(fence.name());
+        fences.add(fence);
+    }
+
+    boolean hasWrites() {
+        return !writes.isEmpty();
+    }
+
+    void discardWrites() {
+        writes.clear();
+        fences.clear();
+        putsByMap.clear();
+    }
+
+    Set<Fence> fences() {
+        return fences;
+    }
+
+    /** Ends the run and adds its writes to the draft. */
+    void end() {
+        ended = true;
+        long wallMillis = attempt.wallMillis();
+        writes.forEach((key, write) -> draft.add(key, write, wallMillis));
+        draft.fences.addAll(fences);
+    }
+
+    /** After the commit, waits for eviction from the bounded maps to which the body has added entries. */
+    CompletableFuture<?> awaitEviction(Store store) {
+        return Futures.all(putsByMap.entrySet().stream()
+                .map(puts -> puts.getKey().written(store, puts.getValue(), deadlineNanos)));
+    }
+}

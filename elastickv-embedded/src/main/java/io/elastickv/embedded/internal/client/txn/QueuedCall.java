@@ -1,0 +1,130 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Fence;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a transaction body or a function, from its arrival until its answer. The body may run several times.
+ * Thread-safe.
+ */
+final class QueuedCall<T extends @Nullable Object> {
+
+    /** The ways in which a call is run. */
+    enum Kind {
+        /** A transaction that does not know its keys in advance, and therefore runs alone. */
+        ALONE,
+        /** A consistent read of the given keys, which runs alone. */
+        SNAPSHOT,
+        /** A call that shares commits with the other calls that have declared one of its keys. */
+        SHARED,
+        /** Like {@link #SHARED}, on a node that probably leads the keys' shard and so has their latest values. */
+        SHARED_AT_LEADER;
+
+        boolean isShared() {
+            return this == SHARED || this == SHARED_AT_LEADER;
+        }
+    }
+
+    final CompletableFuture<T> answer = new CompletableFuture<>();
+    final Kind kind;
+    final List<Bytes> keys;
+    final Executor executor;
+    final long deadlineNanos;
+    final long timeoutNanos;
+
+    /** The position in the order of arrival. Guarded by the lock of the {@link CallExecutor}. */
+    long arrival;
+
+    /** The batch that has most recently taken the call from its queue. */
+    volatile @Nullable CallBatch batch;
+
+    private final Function<DraftTransaction, T> body;
+    private volatile @Nullable Run lastRun;
+
+    // Guarded by this.
+    private boolean committing;
+    private boolean expired;
+
+    /** @param outcome passes the result of the run to the caller */
+    private record Run(DraftTransaction transaction, Runnable outcome) {}
+
+    /** @param executor runs the body */
+    QueuedCall(Kind kind, List<Bytes> keys, Function<DraftTransaction, T> body, Executor executor, Store store) {
+        this.kind = kind;
+        this.keys = keys;
+        this.body = body;
+        this.executor = executor;
+        this.deadlineNanos = store.deadlineNanos();
+        this.timeoutNanos = store.timeout().toNanos();
+    }
+
+    /** Returns whether a batch of this duration would end in time. A commit that runs out of time ends as unknown. */
+    boolean hasTimeFor(long batchNanos, long nowNanos) {
+        return deadlineNanos - nowNanos > Math.min(timeoutNanos / 2, timeoutNanos / 10 + 2 * batchNanos);
+    }
+
+    /** Runs the body on the attempt's draft, and keeps the outcome until {@link #confirm}. */
+    void run(Attempt attempt) {
+        DraftTransaction transaction =
+                new DraftTransaction(attempt, new CallSize(kind.isShared() ? keys : List.of()), deadlineNanos);
+        Runnable outcome;
+        try {
+            T result = body.apply(transaction);
+            outcome = () -> answer.complete(result);
+        } catch (Throwable thrown) { // Bodies written in other JVM languages can throw checked exceptions.
+            transaction.discardWrites();
+            outcome = () -> fail(thrown);
+        }
+        transaction.end();
+        lastRun = new Run(transaction, outcome);
+    }
+
+    /** Answers with the outcome of the last run, whose reads were valid and whose writes are committed. */
+    void confirm(Store store) {
+        Run run = Objects.requireNonNull(lastRun);
+        Futures.consume(run.transaction.awaitEviction(store), done -> run.outcome.run(), failure -> run.outcome.run());
+    }
+
+    /** Returns the fences that the last run has required. */
+    Set<Fence> fences() {
+        return Objects.requireNonNull(lastRun).transaction.fences();
+    }
+
+    void fail(Throwable failure) {
+        answer.completeExceptionally(failure);
+    }
+
+    /** Returns false if the call must not be committed because the caller has stopped waiting. */
+    synchronized boolean beginCommit() {
+        committing = !expired && !answer.isDone();
+        return committing;
+    }
+
+    synchronized void commitRefused() {
+        committing = false;
+    }
+
+    /** Fails the call, with an exception that says whether the call may have taken effect. */
+    void expire(String reason) {
+        fail(
+                markExpired()
+                        ? new OutcomeUnknownException("the call's changes may or may not have been written: " + reason)
+                        : new UnavailableException("the call had no effect: " + reason));
+    }
+
+    private synchronized boolean markExpired() {
+        expired = true;
+        return committing;
+    }
+}

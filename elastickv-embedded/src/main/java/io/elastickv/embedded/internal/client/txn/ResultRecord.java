@@ -1,0 +1,114 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.SystemEntries;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The system entry that holds the latest results of one channel of function calls (see {@link CallId}). A result is
+ * committed together with the function's writes. A repeated call finds the result there and does not run again. Two
+ * concurrent copies of a call both read and write the entry, so only one of them can commit.
+ *
+ * <pre>
+ * format u8 = 1 | ended below | count | for each result: sequence | status u8 | bytes
+ * </pre>
+ */
+final class ResultRecord {
+
+    private static final int FORMAT = 1;
+    private static final int MAX_RESULT_BYTES = 16 << 10;
+    private static final int MAX_TOTAL_BYTES = 64 << 10;
+    private static final List<CallResult.Status> STATUSES = List.of(CallResult.Status.values());
+    private static final CallResult FORGOTTEN = new CallResult(CallResult.Status.FORGOTTEN, Bytes.empty(), true);
+    private static final ExpiryChange LIFETIME = new ExpiryChange.After(5 * CallId.REPEAT_WINDOW.toMillis());
+
+    /** The decoded value of the entry. The results are listed in the order in which they were added. */
+    record Contents(long endedBelow, Map<Long, CallResult> results) implements Writable {
+
+        static Contents read(ByteReader in) {
+            Contents contents = new Contents(in.getVarint(), new LinkedHashMap<>());
+            for (int count = in.getCount(3); count > 0; count--) {
+                contents.results.put(
+                        in.getVarint(),
+                        new CallResult(in.getOneOf(STATUSES), UnsafeBytes.wrap(in.getBytes(MAX_RESULT_BYTES)), true));
+            }
+            return contents;
+        }
+
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putVarint(endedBelow).putVarint(results.size());
+            results.forEach((sequence, result) -> out.putVarint(sequence)
+                    .putByte(STATUSES.indexOf(result.status()))
+                    .putBytes(UnsafeBytes.array(result.value())));
+        }
+    }
+
+    final Bytes key;
+    private final CallId id;
+
+    ResultRecord(CallId id, int slot) {
+        this.id = id;
+        byte[] name = ByteWriter.encode(out -> out.putLong(id.caller()).putVarint(id.channel()));
+        this.key = UnsafeBytes.wrap(ReservedKeys.system(ReservedKeys.FUNCTION_RESULTS, slot, name));
+    }
+
+    /** Returns the stored result of the call if there is one. Otherwise runs the body and stores its result. */
+    CallResult runOnce(DraftTransaction transaction, Function<Transaction, Bytes> body) {
+        Bytes stored = transaction.value(key);
+        Contents before = stored == null
+                ? new Contents(0, Map.of())
+                : SystemEntries.decode(UnsafeBytes.array(stored), Contents::read);
+        CallResult known = id.sequence() < before.endedBelow ? FORGOTTEN : before.results.get(id.sequence());
+        if (known != null) {
+            return known;
+        }
+        CallResult result = run(transaction, body);
+        // A repeated call is recorded even without writes, because the first copy may still run later and write.
+        if (!transaction.hasWrites() && !id.repeated()) {
+            return new CallResult(result.status(), result.value(), false);
+        }
+        Contents after = with(before, result);
+        transaction.putSystemEntry(
+                key,
+                UnsafeBytes.wrap(ByteWriter.encode(out -> out.putByte(FORMAT).put(after))),
+                LIFETIME);
+        return result;
+    }
+
+    private static CallResult run(DraftTransaction transaction, Function<Transaction, Bytes> body) {
+        try {
+            return new CallResult(CallResult.Status.RETURNED, body.apply(transaction), true);
+        } catch (InvalidRequestException e) {
+            transaction.discardWrites();
+            return new CallResult(CallResult.Status.REJECTED, Bytes.utf8(String.valueOf(e.getMessage())), true);
+        }
+    }
+
+    private Contents with(Contents before, CallResult result) {
+        long endedBelow = Math.max(before.endedBelow, id.endedBelow());
+        Map<Long, CallResult> results = new LinkedHashMap<>(before.results);
+        results.keySet().removeIf(sequence -> sequence < endedBelow);
+        results.put(id.sequence(), result.value().length() > MAX_RESULT_BYTES ? FORGOTTEN : result);
+        long bytes = results.values().stream()
+                .mapToLong(each -> each.value().length())
+                .sum();
+        for (Map.Entry<Long, CallResult> oldest : results.entrySet()) {
+            if (bytes > MAX_TOTAL_BYTES) {
+                bytes -= oldest.setValue(FORGOTTEN).value().length();
+            }
+        }
+        return new Contents(endedBelow, results);
+    }
+}
