@@ -92,6 +92,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private final Callbacks callbacks;
     private final Store store;
     private final NodeServices services;
+    private final Coordinators coordinators;
     private final LocalClusterView view;
     private final EventDispatcher events;
     private final NodeThreads threads;
@@ -139,7 +140,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         // node's catalog revision, so peers with a newer catalog respond, and this node then fetches their changes.
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
-        Coordinators coordinators = new Coordinators(config.wallMillis());
+        this.coordinators = new Coordinators(config.wallMillis());
         Store plain = new Store(router, callbacks.completing(), config.calls().requestTimeout());
         Transactions transactions = new Transactions(plain, coordinators, threads.callbacks(), callbacks.functions());
         this.store = plain.with(transactions);
@@ -564,6 +565,9 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private void end(Lifecycle.State before) {
         if (storage != null) {
             storage.directory().waitForDescriptors(false);
+        }
+        if (before == Lifecycle.State.OPEN) {
+            coordinators.close(store).join();
         }
         services.coordination.close();
         entry.stop();

@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
-import io.elastickv.embedded.internal.client.txn.TwoPhaseCommit;
+import io.elastickv.embedded.internal.client.txn.Resolver;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
@@ -34,14 +34,13 @@ import java.util.function.Supplier;
  * functions.
  */
 final class NodeServices {
-    private static final long SETTLE_MILLIS = 1_000;
-
     final NodeCoordination coordination;
     final Functions functions;
     private final Store store;
     private final ChangePolls polls;
     private final MapServices maps;
     private final NodeContext context;
+    private final Resolver resolver;
 
     NodeServices(
             NodeContext context,
@@ -53,6 +52,7 @@ final class NodeServices {
         String self = context.config().name();
         this.context = context;
         this.store = store;
+        this.resolver = new Resolver(store);
         Executor threads = callbacks.own();
         Store background = store.completingOn(threads);
         this.polls = new ChangePolls(background, callbacks.listening(), clusterId);
@@ -95,14 +95,15 @@ final class NodeServices {
 
     /** Starts the periodic task that finishes or resolves overdue transactions. */
     void begin() {
-        context.threads().every(SETTLE_MILLIS, () -> context.hosts().values().forEach(this::settle));
+        context.threads()
+                .every(Resolver.PERIOD_MILLIS, () -> context.hosts().values().forEach(this::settle));
     }
 
     private void settle(ShardHost host) {
         if (host.group().status().role() == Role.LEADER) {
             host.loop()
-                    .executeUnlessEnded(() -> TwoPhaseCommit.settle(
-                            store, host.stateMachine().system(), host.group().clockMillis()));
+                    .executeUnlessEnded(() -> resolver.pass(
+                            host.stateMachine().system(), host.group().clockMillis()));
         }
     }
 }
