@@ -88,7 +88,8 @@ public final class TwoPhaseCommit {
     /** Commits. Returns the result of the primary slot, or the result of a command that did not prepare. */
     CompletableFuture<CommandResult> run() {
         List<List<Part>> groups = group(parts);
-        if (groups.size() > 1) {
+        // A commit of version 2 always stores a commit record, which has to be deleted afterwards.
+        if (groups.size() > 1 || !perShard) {
             return inTwoPhases(groups);
         }
         TransactionCommand commit = commitCommand(parts);
