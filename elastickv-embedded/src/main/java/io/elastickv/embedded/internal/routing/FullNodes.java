@@ -4,6 +4,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.FileErrors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -93,7 +94,8 @@ public final class FullNodes {
     private static boolean leavesValue(Command.AtomicBatch batch) {
         Set<ByteBuffer> written = new HashSet<>();
         for (Command.Step step : batch.steps()) {
-            if (stores(step)) {
+            // The record of a function's result is small and expires. It must not keep the function from deleting.
+            if (stores(step) && !ReservedKeys.isSystem(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
                 written.remove(ByteBuffer.wrap(step.key()));

@@ -253,11 +253,6 @@ public final class Intents {
         return blocker;
     }
 
-    /** Like {@link #admit(Command)}. The command itself names its transaction. */
-    public @Nullable Blocker admit(Command command, @Nullable TransactionId own) {
-        return admit(command);
-    }
-
     /** Returns the oldest prepared transaction that has checked one of these fencing tokens of a lock, or null. */
     @Nullable
     Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {

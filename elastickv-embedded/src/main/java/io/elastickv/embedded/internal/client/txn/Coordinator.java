@@ -29,7 +29,7 @@ public final class Coordinator {
 
     Coordinator(Coordinators node, Store store, long beganMillis, long firstPart, long deadlineNanos) {
         this.node = node;
-        this.store = store;
+        this.store = store.direct();
         this.beganMillis = beganMillis;
         this.firstPart = firstPart;
         this.nextPart = firstPart;
@@ -46,39 +46,33 @@ public final class Coordinator {
         return node.onClose(release);
     }
 
-    private TwoPhaseCommit newPart(Store caller, List<Part> parts, boolean perShard) {
+    private TwoPhaseCommit newPart(List<Part> parts, boolean perShard) {
         TransactionId id =
                 new TransactionId(beganMillis, nextPart++, parts.get(0).slot(), node.commitDeadlineMillis());
-        return new TwoPhaseCommit(node.running, caller.direct(), id, parts, perShard, deadlineNanos);
+        return new TwoPhaseCommit(node.running, store, id, parts, perShard, deadlineNanos);
     }
 
     /** Creates intents that only lock keys and are never committed. Uses the commands of cluster version 2. */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;
-        return newPart(store, batches.parts(), false);
-    }
-
-    /** Like {@link #commit(Store, SlotBatches)}, with the store that began the attempt. */
-    public CompletableFuture<CommandResult> commit(SlotBatches batches) {
-        return commit(store, batches);
+        return newPart(batches.parts(), false);
     }
 
     /**
      * Applies all steps atomically if all requirements are met. The future completes on an event loop.
      *
-     * @param caller the store that determines whether the commit waits for room in the node's admission or is refused
      * @return a {@link CommandResult.BatchDone} with the results of the primary slot's steps; or
      *     {@link CommandResult.Blocked} or {@link TransactionResult.Decided} if the attempt had to give way to another
      *     transaction or was aborted, in which case nothing was changed
      */
-    public CompletableFuture<CommandResult> commit(Store caller, SlotBatches batches) {
+    public CompletableFuture<CommandResult> commit(SlotBatches batches) {
         List<Part> parts = batches.parts();
         boolean perShard = store.isActive(ClusterVersion.THIRD);
         if (!perShard && parts.size() == 1 && !hasLocks) {
             Command.AtomicBatch batch = parts.get(0).batch();
-            return caller.direct().until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));
+            return store.until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));
         }
-        return newPart(caller, parts, perShard).run().thenApply(result -> {
+        return newPart(parts, perShard).run().thenApply(result -> {
             if (result instanceof TransactionResult.Decided late) {
                 node.sawShardTime(late.millis());
             }

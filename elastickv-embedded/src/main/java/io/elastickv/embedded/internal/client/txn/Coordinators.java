@@ -42,6 +42,7 @@ public final class Coordinators {
     /**
      * Begins one attempt of a transaction.
      *
+     * @param store the store that determines whether the commit waits for room in the node's admission or is refused
      * @param beganMillis the start time of the transaction's first attempt; the older transaction wins a conflict
      */
     public Coordinator begin(Store store, long beganMillis, long deadlineNanos) {

@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -66,11 +65,6 @@ public final class TwoPhaseCommit {
 
     public static boolean isApplied(CommandResult result) {
         return result instanceof CommandResult.BatchDone done && done.applied();
-    }
-
-    /** Runs one {@link Resolver#pass}. */
-    public static void settle(Store store, ServiceState shard, long nowMillis) {
-        new Resolver(store).pass(shard, nowMillis);
     }
 
     TransactionId id() {
