@@ -196,4 +196,34 @@ public interface ClusterAdmin {
      * @throws UnavailableException if the change did not take effect in time; the change may still take effect
      */
     void resumeUpgrade(Duration timeout);
+
+    /**
+     * Lists the locks, semaphores and elections that have holders or waiters. The shards are read one after another, so
+     * the list is not a consistent snapshot.
+     *
+     * @param timeout the maximum time to wait
+     * @return the locks, ordered by name
+     * @throws UnavailableException if a shard did not answer in time, or if some nodes run a release without this
+     *     method
+     */
+    default List<LockInfo> locks(Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support locks");
+    }
+
+    /**
+     * Takes a lock, semaphore or leadership away from all its current holders, and grants it to the next waiters. The
+     * fences of the former holders fail from then on. The former holders are notified through {@link Grant#ended}, but
+     * may still be working when the next holder starts.
+     *
+     * @param name the name of the lock, semaphore or election
+     * @param timeout the maximum time to wait
+     * @return the number of grants that were ended
+     * @throws InvalidRequestException if the name is empty or too long
+     * @throws UnavailableException if the lock's shard could not be reached in time, or if some nodes run a release
+     *     without this method
+     * @throws OutcomeUnknownException if the grants may or may not have been ended
+     */
+    default int forceRelease(String name, Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support forceRelease");
+    }
 }

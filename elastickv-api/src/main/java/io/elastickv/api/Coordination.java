@@ -2,9 +2,11 @@ package io.elastickv.api;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
- * Provides cluster-wide locks, semaphores, latches and leader elections. Obtain an instance from
+ * Provides cluster-wide locks, semaphores, latches, leader elections and ephemeral entries. Obtain an instance from
  * {@link ElastickvNode#coordination()}. Implementations are thread-safe.
  *
  * <pre>{@code
@@ -109,4 +111,77 @@ public interface Coordination {
      * @throws UnavailableException if the cluster cannot be reached within the request timeout
      */
     Optional<String> holder(String name);
+
+    /**
+     * Enters this node as a candidate that publishes a value, such as its address, while it leads. Other nodes read the
+     * value with {@link #leader} or {@link #observe}. During a rolling upgrade from a release without this method, a
+     * candidate with a non-empty value starts to campaign when the upgrade is complete.
+     *
+     * @param name the name of the election
+     * @param value the value, which has at most 4,096 bytes
+     * @param listener is notified when this node gains or loses the leadership
+     * @return the candidacy, which the caller closes to withdraw from the election
+     * @throws InvalidRequestException if the name is empty or too long, or if the value is too long
+     */
+    default Election elect(String name, Bytes value, Election.Listener listener) {
+        throw new UnsupportedOperationException("this implementation does not support elections with values");
+    }
+
+    /**
+     * Returns the leader of an election with its fence and its value. For a lock or semaphore, this method returns the
+     * holder that was granted first.
+     *
+     * @param name the name of the election
+     * @return the leader, or an empty optional if there is no leader
+     * @throws InvalidRequestException if the name is empty or too long
+     * @throws UnavailableException if the cluster cannot be reached within the request timeout, or if some nodes run a
+     *     release without this method
+     */
+    default Optional<LockHolder> leader(String name) {
+        throw new UnsupportedOperationException("this implementation does not support leader");
+    }
+
+    /**
+     * Follows the {@link #leader} of an election without becoming a candidate. The listener first receives the current
+     * leader, and then each change. If the leader changes several times in quick succession, the listener may receive
+     * only the latest leader. The listener is called on the node's threads, and never concurrently. An exception from
+     * the listener is logged. The observation continues after outages, until it is closed or the node stops.
+     *
+     * @param name the name of the election
+     * @param listener receives the leader, or an empty optional if there is no leader
+     * @return the registration, which the caller closes to stop observing
+     * @throws InvalidRequestException if the name is empty or too long
+     */
+    default Watch.Registration observe(String name, Consumer<Optional<LockHolder>> listener) {
+        throw new UnsupportedOperationException("this implementation does not support observe");
+    }
+
+    /**
+     * Writes a value that exists only for as long as this node renews its lease. The value replaces any current value
+     * of the key. A restore from a backup leaves ephemeral values out.
+     *
+     * @param key the key
+     * @param value the value
+     * @return the entry, which the caller closes to delete the value before the node closes
+     * @throws InvalidRequestException if the key or the value exceeds its limit
+     * @throws NotAppliedException if the value was not written, for example because some nodes run a release without
+     *     this method
+     * @throws OutcomeUnknownException if the value may have been written, in which case the node deletes the value
+     */
+    default EphemeralEntry putEphemeral(Bytes key, Bytes value) {
+        throw new UnsupportedOperationException("this implementation does not support putEphemeral");
+    }
+
+    /**
+     * Like {@link #putEphemeral}, but does not block. If the caller cancels the returned future, the node deletes the
+     * value.
+     *
+     * @param key the key
+     * @param value the value
+     * @return a future of the entry
+     * @throws InvalidRequestException if the key or the value exceeds its limit
+     */
+    default CompletableFuture<EphemeralEntry> putEphemeralAsync(Bytes key, Bytes value) {
+        throw new UnsupportedOperationException("this implementation does not support putEphemeralAsync");
+    }
 }

@@ -2,6 +2,7 @@ package io.elastickv.api;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A fair, cluster-wide semaphore. Permits are granted in the order in which they were requested. The semaphore is not
@@ -64,4 +65,39 @@ public interface DistributedSemaphore {
      * @throws InterruptedException if the thread is interrupted while waiting
      */
     Optional<Grant> tryAcquire(int permits, Duration wait) throws InterruptedException;
+
+    /**
+     * Acquires one permit without blocking. See {@link #acquireAsync(int)}.
+     *
+     * @return a future of the grant, which the caller closes to release the permit
+     */
+    default CompletableFuture<Grant> acquireAsync() {
+        return acquireAsync(1);
+    }
+
+    /**
+     * Like {@link #acquire(int)}, but does not block. The request needs no thread while it waits. If the caller cancels
+     * or completes the returned future, for example with {@link CompletableFuture#orTimeout}, the request leaves the
+     * queue. Cancelling a stage that was derived from the returned future has no such effect.
+     *
+     * @param permits the number of permits to acquire
+     * @return a future of the grant, which the caller closes to release the permits
+     * @throws IllegalArgumentException if {@code permits} is less than 1 or more than the semaphore has in total
+     */
+    default CompletableFuture<Grant> acquireAsync(int permits) {
+        throw new UnsupportedOperationException("this implementation does not support acquireAsync");
+    }
+
+    /**
+     * Like {@link #tryAcquire(int, Duration)}, but does not block. The returned future can be cancelled as described
+     * for {@link #acquireAsync(int)}.
+     *
+     * @param permits the number of permits to acquire
+     * @param wait the time to wait
+     * @return a future of the grant, or of an empty optional if the waiting time elapsed
+     * @throws IllegalArgumentException if {@code permits} is less than 1 or more than the semaphore has in total
+     */
+    default CompletableFuture<Optional<Grant>> tryAcquireAsync(int permits, Duration wait) {
+        throw new UnsupportedOperationException("this implementation does not support tryAcquireAsync");
+    }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.api;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * This node's candidacy in a leader election, as returned by {@link Coordination#elect}. If the node loses the
@@ -20,8 +21,8 @@ import java.util.Optional;
  */
 public interface Election extends AutoCloseable {
     /**
-     * Receives changes of this node's leadership. The two methods are called alternately on a thread that belongs to
-     * the election. If a method throws an exception, the node gives up the leadership.
+     * Receives changes of this node's leadership. The two methods are called alternately on the node's threads, and
+     * never concurrently. If a method throws an exception, the node gives up the leadership.
      */
     @FunctionalInterface
     interface Listener {
@@ -54,4 +55,13 @@ public interface Election extends AutoCloseable {
      */
     @Override
     void close();
+
+    /**
+     * Like {@link #close}, but does not block.
+     *
+     * @return a future that completes when {@link #close} would return, and that never fails
+     */
+    default CompletableFuture<Void> closeAsync() {
+        return CompletableFuture.runAsync(this::close);
+    }
 }

@@ -25,16 +25,26 @@ public interface Grant extends AutoCloseable {
 
     /**
      * Returns a future that signals the end of this grant. A grant ends when it is closed, when its lease is not
-     * renewed in time, or when its node stops.
+     * renewed in time, when its lock is {@linkplain ClusterAdmin#forceRelease forced open}, or when its node stops.
      *
      * @return a future that completes when the grant has ended
      */
     CompletableFuture<Void> ended();
 
     /**
-     * Releases the lock or permits. This method never throws an exception. If the cluster cannot be reached, the grant
-     * is released when its lease expires. Closing a grant again has no effect.
+     * Releases the lock or permits. This method never throws an exception. If the cluster cannot be reached within the
+     * request timeout, this method returns, and the node repeats the release in the background. Closing a grant again
+     * has no effect.
      */
     @Override
     void close();
+
+    /**
+     * Like {@link #close}, but does not block.
+     *
+     * @return a future that completes when {@link #close} would return, and that never fails
+     */
+    default CompletableFuture<Void> closeAsync() {
+        return CompletableFuture.runAsync(this::close);
+    }
 }

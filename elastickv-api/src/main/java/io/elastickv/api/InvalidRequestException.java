@@ -4,7 +4,7 @@ package io.elastickv.api;
  * Thrown when an operation cannot be executed as requested. The operation had no effect, and repeating the same request
  * does not help. {@link #reason()} identifies the problem.
  */
-public final class InvalidRequestException extends NotAppliedException {
+public sealed class InvalidRequestException extends NotAppliedException permits FenceLostException {
 
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,11 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
-/** Changes the queue of a lock or semaphore (ADR 0032). The result is {@link CoordinationResult.Leased}. */
+/**
+ * Changes a ticket that has a lease of its own instead of a session (ADR 0032). Locks use such tickets until cluster
+ * version 3 is active, and the eviction of map entries always uses them. The result is
+ * {@link CoordinationResult.Leased}.
+ */
 public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements CoordinationCommand {
     public static final int MAX_NAME_BYTES = 1024;
 

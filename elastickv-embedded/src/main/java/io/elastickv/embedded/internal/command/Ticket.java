@@ -32,6 +32,12 @@ public record Ticket(long id, int permits, int capacity, long leaseMillis, Strin
     /** A status code that is returned instead of a fencing token if the queue has reached its maximum length. */
     public static final long QUEUE_FULL = -3;
 
+    /**
+     * A status code that a {@link LeaseCommand} returns if the lock already has tickets of sessions. The code shows
+     * that cluster version 3 is active, so the caller repeats the request as a {@link CoordinationCommand.Acquire}.
+     */
+    public static final long SESSION_REQUIRED = -4;
+
     @Override
     public void writeTo(ByteWriter out) {
         out.putLong(id)

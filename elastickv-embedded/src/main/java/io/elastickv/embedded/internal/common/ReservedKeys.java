@@ -22,6 +22,8 @@ public final class ReservedKeys {
     public static final byte CHANGE = 'j';
     public static final byte HISTORY_LIMITS = 'h';
     public static final byte QUEUE = 'q';
+    public static final byte SESSION = 's';
+    public static final byte TICKET = 't';
     public static final byte INTENT = 'i';
     public static final byte COMMIT = 'c';
     public static final byte ABORT = 'a';

@@ -213,6 +213,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 : new OtherClusters(config, directory, () -> store.blocking().size(), abandonment);
         this.view = new LocalClusterView(
                 context,
+                store,
                 membership,
                 gossip,
                 placement.view(),

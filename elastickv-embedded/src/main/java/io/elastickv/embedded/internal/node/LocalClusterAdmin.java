@@ -3,10 +3,13 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.LockInfo;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UpgradeStatus;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.client.coordination.LockAdmin;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -28,15 +31,21 @@ final class LocalClusterAdmin implements ClusterAdmin {
 
     private final NodeConfig config;
     private final Router router;
+    private final Store store;
     private final Peers peers;
     private final PlacementView placement;
     private final ControlProtocol control;
     private final LostMajorities majorities;
 
     LocalClusterAdmin(
-            NodeContext context, PlacementView placement, ControlProtocol control, LostMajorities majorities) {
+            NodeContext context,
+            Store store,
+            PlacementView placement,
+            ControlProtocol control,
+            LostMajorities majorities) {
         this.config = context.config();
         this.router = context.router();
+        this.store = store;
         this.peers = context.peers();
         this.placement = placement;
         this.control = control;
@@ -128,6 +137,16 @@ final class LocalClusterAdmin implements ClusterAdmin {
     @Override
     public UpgradeStatus upgradeStatus(Duration timeout) {
         return placement.upgradeStatus(peers, config.consensus().maxVersion(), timeout);
+    }
+
+    @Override
+    public List<LockInfo> locks(Duration timeout) {
+        return store.withTimeout(timeout).await(false, LockAdmin::list);
+    }
+
+    @Override
+    public int forceRelease(String name, Duration timeout) {
+        return store.withTimeout(timeout).await(true, here -> LockAdmin.forceRelease(here, name));
     }
 
     @Override

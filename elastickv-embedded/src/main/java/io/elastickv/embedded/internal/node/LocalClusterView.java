@@ -20,6 +20,7 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -73,6 +74,7 @@ final class LocalClusterView implements ClusterView {
      */
     LocalClusterView(
             NodeContext context,
+            Store store,
             Membership membership,
             Gossip gossip,
             PlacementView placement,
@@ -93,7 +95,7 @@ final class LocalClusterView implements ClusterView {
         this.failure = failure;
         this.tellOthers = tellOthers;
         this.majorities = new LostMajorities(config.name(), membership, peers, control, tellOthers);
-        this.admin = new LocalClusterAdmin(context, placement, control, majorities);
+        this.admin = new LocalClusterAdmin(context, store, placement, control, majorities);
     }
 
     ClusterAdmin admin() {

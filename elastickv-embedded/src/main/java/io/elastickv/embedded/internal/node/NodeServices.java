@@ -8,6 +8,7 @@ import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
+import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
 import io.elastickv.embedded.internal.client.map.MapFormat;
 import io.elastickv.embedded.internal.client.map.MapServices;
@@ -58,8 +59,11 @@ final class NodeServices {
         this.polls = new ChangePolls(background, callbacks.listening(), clusterId);
         this.maps = new MapServices(
                 polls, backups, executor, new SizeBounds(self, background), threads, callbacks.functions());
-        this.coordination =
-                new NodeCoordination(self, store, key -> watch(key, true).on(threads));
+        this.coordination = new NodeCoordination(
+                self,
+                store,
+                context.threads().callbacks(),
+                key -> watch(key, true).on(threads));
         NodeFunctions nodeFunctions = new NodeFunctions(
                 self, store, context.router(), functionPeers(context.channel()), executor, callbacks.functions());
         context.channel().rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
@@ -97,6 +101,21 @@ final class NodeServices {
     void begin() {
         context.threads()
                 .every(Resolver.PERIOD_MILLIS, () -> context.hosts().values().forEach(this::settle));
+        context.threads()
+                .every(
+                        SessionExpiry.CHECK_MILLIS,
+                        () -> context.hosts().values().forEach(this::checkLeases));
+    }
+
+    private void checkLeases(ShardHost host) {
+        if (host.stateMachine().system().leases.needsChecks()) {
+            host.loop()
+                    .executeUnlessEnded(() -> SessionExpiry.check(
+                            store,
+                            host.stateMachine().system().leases,
+                            host.group().clockMillis(),
+                            host.group().status().role() == Role.LEADER));
+        }
     }
 
     private void settle(ShardHost host) {

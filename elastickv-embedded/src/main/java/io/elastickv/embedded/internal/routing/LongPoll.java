@@ -1,12 +1,10 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
-import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.Feeds;
@@ -45,16 +43,16 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     }
 
     static boolean mayWait(Query query) {
-        return query instanceof SlotQuery.Changes
-                || (query instanceof CoordinationQuery.Turn turn && turn.ticket() != 0);
+        return query instanceof SlotQuery.Changes || (query instanceof CoordinationQuery lock && lock.mayWait());
     }
 
     @Override
     public void answered(QueryResult result) {
+        Object lockSubject = query instanceof CoordinationQuery lock ? lock.awaitedSubject(result) : null;
         if (result instanceof SlotAnswer.Changes changes && changes.status() == SlotAnswer.Changes.Status.NOTHING_NEW) {
             await(Feeds.idOf(((SlotQuery.Changes) query).keys()), result);
-        } else if (result instanceof CoordinationAnswer.Turn turn && turn.token() == Ticket.WAITING && !turn.stale()) {
-            await(((CoordinationQuery.Turn) query).ticket(), result);
+        } else if (lockSubject != null) {
+            await(lockSubject, result);
         } else {
             reply.answered(result);
         }

@@ -1,84 +1,234 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
+import io.elastickv.embedded.internal.command.SlotVersion;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import java.util.Map;
+import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
-/** The locks and semaphores of a shard, each a {@link TicketQueue} in one entry (ADR 0032). */
+/**
+ * Applies the commands and answers the queries of everything that a shard keeps under a lease: locks, semaphores,
+ * elections (ADR 0032) and ephemeral entries (ADR 0045). Unless a method says otherwise, the method must be called on
+ * the apply thread.
+ */
 public final class Leases {
-    private final SystemEntries entries;
-    private final Intents intents;
-    private final Waiters waiters;
+    private static final CommandResult DONE = new CommandResult.Done();
 
+    private final SystemEntries entries;
+    private final LockSessions sessions;
+    private final Locks locks;
+    private final EphemeralEntries ephemeral;
+    private final LockQueries queries;
+
+    /** Builds the indexes from the stored entries. */
     public Leases(SystemEntries entries, Intents intents, Waiters waiters) {
         this.entries = entries;
-        this.intents = intents;
-        this.waiters = waiters;
+        this.sessions = new LockSessions(entries, waiters);
+        this.locks = new Locks(entries, intents, waiters, sessions);
+        this.ephemeral = new EphemeralEntries(entries, intents, sessions);
+        this.queries = new LockQueries(entries, locks);
+        entries.keys(ReservedKeys.TICKET).forEach(key -> index(entries.get(key, StoredTicket::read)));
+        locks.loaded();
+        intents.onFenceReleased(key -> {
+            if (!locks.queues.isEmpty()) {
+                locks.settle(nameOf(key));
+            }
+        });
     }
 
-    /** In the slot of the name, so that a hash tag puts a lock beside its keys. */
+    private void index(StoredTicket ticket) {
+        if (ticket.state().belongsToSession()) {
+            sessions.index(ticket);
+        }
+        if (isQueued(ticket) || ticket.state() == State.DRAINING) {
+            locks.index(ticket);
+        } else if (ticket.state() == State.ORPHANED) {
+            ephemeral.index(ticket);
+        }
+    }
+
+    private static boolean isQueued(StoredTicket ticket) {
+        return ticket.state() == State.WAITING || ticket.state().isHeld();
+    }
+
+    /** Continues the lease measurements of the state that this state replaces, so that a split extends no lease. */
+    public void continueFrom(Leases before) {
+        sessions.continueFrom(before.sessions);
+    }
+
+    /**
+     * Returns the key on which the fence of a lock is checked. The key is in the slot of the name, so a hash tag places
+     * a lock beside the keys that the lock protects.
+     */
     public static byte[] keyOf(byte[] name) {
         return ReservedKeys.system(ReservedKeys.QUEUE, KeySlot.of(name), name);
     }
 
-    /** The earliest time that gives a larger token than this stored queue has given. */
+    /** Returns the name for a result of {@link #keyOf}, or an empty name for any other key. */
+    static byte[] nameOf(byte[] key) {
+        ByteBuffer name = ReservedKeys.isSystem(key) ? ReservedKeys.nameOf(key) : ByteBuffer.allocate(0);
+        byte[] bytes = new byte[name.remaining()];
+        name.get(bytes);
+        return bytes;
+    }
+
+    /** Returns the earliest time that yields a larger token than all tokens that a stored queue has issued. */
     public static long millisAboveTokens(byte[] queue) {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
     }
 
-    private TicketQueue load(byte[] key) {
-        TicketQueue queue = entries.find(key, TicketQueue::read);
-        return queue == null ? new TicketQueue() : queue;
+    /** Returns the {@link EphemeralEntries#digest} in a stored ticket, if the ticket owns an ephemeral entry. */
+    public static Optional<byte[]> ephemeralDigest(byte[] storedTicket) {
+        return Optional.of(SystemEntries.decode(storedTicket, StoredTicket::read))
+                .filter(ticket -> ticket.state() == State.EPHEMERAL || ticket.state() == State.ORPHANED)
+                .map(StoredTicket::value);
     }
 
-    public CommandResult execute(CoordinationCommand request) {
-        LeaseCommand command = (LeaseCommand) request;
-        if (KeySlot.of(command.name()) != command.slot()) {
-            return new CommandResult.CrossSlot();
+    /**
+     * Applies a command.
+     *
+     * @param data applies a write to an ordinary key, unless a transaction has locked the key
+     */
+    public CommandResult execute(CoordinationCommand command, Function<Command, CommandResult> data) {
+        if (command instanceof LeaseCommand lease) {
+            return inSlot(command, lease.name(), () -> locks.execute(lease));
+        } else if (command instanceof CoordinationCommand.Acquire acquire) {
+            return inSlot(
+                    command,
+                    acquire.name(),
+                    () -> ifNew(command, acquire.session(), acquire.ticket(), () -> locks.acquire(acquire)));
+        } else if (command instanceof CoordinationCommand.PutEphemeral put) {
+            return inSlot(
+                    command,
+                    put.key(),
+                    () -> ifNew(command, put.session(), put.ticket(), () -> ephemeral.put(put, data)));
+        } else if (command instanceof CoordinationCommand.Release release) {
+            StoredTicket ticket = sessions.ticket(release.session(), release.slot(), release.ticket());
+            end(ticket == null ? List.of() : List.of(ticket), data);
+            return DONE;
+        } else if (command instanceof CoordinationCommand.Renew renew) {
+            return renew(renew);
+        } else if (command instanceof CoordinationCommand.EndSession end) {
+            return endSession(end, data);
+        } else if (command instanceof CoordinationCommand.ForceRelease force) {
+            return inSlot(command, force.name(), () -> new CommandResult.Count(locks.forceRelease(force.name())));
         }
-        byte[] key = keyOf(command.name());
-        long now = entries.now();
-        TicketQueue queue = load(key);
-        Map<Long, Long> removed = queue.holders();
-        long token = queue.apply(command.action(), command.ticket(), now, entries.version());
-        Set<Long> after = queue.holders().keySet();
-        removed.keySet().removeAll(after);
-        // A transaction that has checked a fence keeps its holder in place until it is decided.
-        Blocker blocker = intents.fencedBy(key, removed.values());
-        if (blocker != null) {
-            return new CommandResult.Blocked(blocker);
-        }
-        if (queue.obsoleteAtMillis() <= now) {
-            entries.remove(key);
-        } else {
-            entries.put(key, queue, queue.obsoleteAtMillis());
-        }
-        after.forEach(waiters::wake);
-        return new CoordinationResult.Leased(token);
+        locks.settle(command.slot());
+        ephemeral.settle(command.slot(), data);
+        return DONE;
     }
 
+    private static CommandResult inSlot(CoordinationCommand command, byte[] name, Supplier<CommandResult> action) {
+        return KeySlot.of(name) == command.slot() ? action.get() : new CommandResult.CrossSlot();
+    }
+
+    /** Refuses a ticket whose ID is in use, because a second ticket with that ID would corrupt the indexes. */
+    private CommandResult ifNew(CoordinationCommand command, long session, Ticket ticket, Supplier<CommandResult> add) {
+        return sessions.ticket(session, command.slot(), ticket.id()) == null
+                ? add.get()
+                : new CoordinationResult.Admitted(Ticket.ABSENT, 0);
+    }
+
+    private CommandResult renew(CoordinationCommand.Renew command) {
+        List<SlotVersion> lost = new ArrayList<>();
+        for (SlotVersion wanted : command.records()) {
+            SessionRecord record = sessions.record(command.session(), wanted.slot());
+            if (record != null && record.createdVersion == wanted.version()) {
+                record.renew(entries);
+                ephemeral.revokeReplaced(record);
+            } else if (wanted.slot() <= entries.lastSlot) {
+                lost.add(wanted);
+            }
+        }
+        return new CoordinationResult.Renewed(entries.lastSlot, lost);
+    }
+
+    private CommandResult endSession(CoordinationCommand.EndSession command, Function<Command, CommandResult> data) {
+        for (SlotVersion wanted : command.records()) {
+            SessionRecord record = sessions.record(command.session(), wanted.slot());
+            if (record != null
+                    && (wanted.version() == CoordinationCommand.EndSession.ANY_VERSION
+                            || wanted.version() == record.renewedVersion())) {
+                end(List.copyOf(record.tickets.values()), data);
+            }
+        }
+        return new CommandResult.Covered(entries.lastSlot);
+    }
+
+    /** Removes all the tickets before granting any permits, so that no permit goes to a ticket that is ending. */
+    private void end(Collection<StoredTicket> tickets, Function<Command, CommandResult> data) {
+        Set<LockQueue> changed = new LinkedHashSet<>();
+        for (StoredTicket ticket : tickets) {
+            sessions.remove(ticket);
+            if (isQueued(ticket)) {
+                changed.add(locks.withdraw(ticket));
+            } else if (ticket.state() == State.EPHEMERAL) {
+                ephemeral.end(ticket, data);
+            }
+        }
+        changed.forEach(locks::grant);
+    }
+
+    /** Returns whether the lock with the given {@linkplain #keyOf key} has a holder with the given fencing token. */
     public boolean isHeld(byte[] key, long token) {
+        LockQueue queue = locks.queues.isEmpty() ? null : locks.queues.get(LockQueue.Name.of(nameOf(key)));
+        if (queue != null && queue.holders.containsKey(token)) {
+            return true;
+        }
         return token > 0
-                && load(key).places.stream()
-                        .anyMatch(place -> place.token() == token && place.untilMillis() > entries.now());
+                && TicketQueue.load(entries, key).live(entries.now()).stream()
+                        .anyMatch(place -> place.token() == token);
     }
 
-    public CoordinationAnswer.Turn answer(CoordinationQuery asked, long nowMillis) {
-        CoordinationQuery.Turn query = (CoordinationQuery.Turn) asked;
-        TicketQueue queue = load(keyOf(query.name()));
-        boolean stale = queue.places.removeIf(place -> place.untilMillis() <= nowMillis);
-        return (query.ticket() == 0 ? queue.places.stream().findFirst() : queue.find(query.ticket()))
-                .map(place -> new CoordinationAnswer.Turn(
-                        place.token(), stale, place.ticket().owner()))
-                .orElse(new CoordinationAnswer.Turn(Ticket.ABSENT, stale, ""));
+    /** Answers a query. */
+    public CoordinationAnswer answer(CoordinationQuery query, long nowMillis) {
+        if (query instanceof CoordinationQuery.News news) {
+            return sessions.news(news);
+        } else if (query instanceof CoordinationQuery.FirstHolder first) {
+            return queries.firstHolder(first.name(), nowMillis);
+        } else if (query instanceof CoordinationQuery.Locks list) {
+            return queries.list(list, nowMillis);
+        }
+        return queries.turn((CoordinationQuery.Turn) query, nowMillis);
+    }
+
+    /** Returns whether {@link #dueCommands} has anything to check. May be called from any thread. */
+    public boolean needsChecks() {
+        return !sessions.isEmpty() || ephemeral.hasOrphans();
+    }
+
+    /**
+     * Measures the leases of the sessions. On the leader, also returns the commands that time has made necessary.
+     * Followers measure too, so that a change of the leader extends no lease.
+     *
+     * @param nowNanos the node's monotonic clock, read after the last command was applied
+     * @param clockMillis the clock with which this replica would stamp a command
+     */
+    public List<CoordinationCommand> dueCommands(long nowNanos, long clockMillis, boolean leads) {
+        List<CoordinationCommand> commands = new ArrayList<>(sessions.measure(nowNanos, clockMillis, leads));
+        if (leads) {
+            Set<Integer> slots = new TreeSet<>();
+            locks.findUnsettled(clockMillis, slots::add);
+            ephemeral.findUnsettled(clockMillis, slots::add);
+            slots.forEach(slot -> commands.add(new CoordinationCommand.Settle(slot)));
+        }
+        return commands;
     }
 }

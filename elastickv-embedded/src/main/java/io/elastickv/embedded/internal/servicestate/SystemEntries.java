@@ -8,13 +8,14 @@ import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The system entries of a run of slots, and the command that is being applied to them. */
+/** Reads and writes the system entries of a range of slots on behalf of the command that is being applied. */
 public final class SystemEntries {
 
     final int firstSlot;
@@ -29,7 +30,7 @@ public final class SystemEntries {
         this.lastSlot = lastSlot;
     }
 
-    /** Before each command. */
+    /** Sets the version and the log time of the next command. */
     public void begin(long commandVersion, long logMillis) {
         version = commandVersion;
         nowMillis = logMillis;
@@ -43,7 +44,13 @@ public final class SystemEntries {
         return nowMillis;
     }
 
-    /** Whether or not it has expired; null if there is none. */
+    /** Returns the version of an ordinary key, even if the key has expired, or 0 if there is no such key. */
+    long versionOf(byte[] key) {
+        EntryInfo entry = store.describe(KeySlot.of(key), key);
+        return entry == null ? 0 : entry.version();
+    }
+
+    /** Reads a system entry, even if the entry has expired. Returns null if there is no such entry. */
     <T> @Nullable T find(byte[] key, Function<ByteReader, T> fields) {
         StoredValue entry = store.get(KeySlot.of(key), key);
         return entry == null ? null : decode(entry.value(), fields);
@@ -76,7 +83,7 @@ public final class SystemEntries {
         store.endWrite(slot);
     }
 
-    /** In the order of their slots. */
+    /** Returns the keys of the given kinds, ordered by kind and then by slot. */
     List<byte[]> keys(byte... kinds) {
         List<byte[]> keys = new ArrayList<>();
         for (byte kind : kinds) {
@@ -95,12 +102,14 @@ public final class SystemEntries {
                 .toList();
     }
 
-    /** Removes the callers' entries. There is neither an intent nor history then. */
+    /** Removes the application's entries and the history of watches. No transaction may be prepared. */
     public void clearOthers() {
         List<MergeChunk.Entry> kept = keys(
                         ReservedKeys.FEED,
                         ReservedKeys.HISTORY_LIMITS,
                         ReservedKeys.QUEUE,
+                        ReservedKeys.SESSION,
+                        ReservedKeys.TICKET,
                         ReservedKeys.COMMIT,
                         ReservedKeys.ABORT,
                         ReservedKeys.FUNCTION_RESULTS)

@@ -11,14 +11,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The holders of a lock or semaphore, and behind them those who wait. */
+/**
+ * The entry that stores the last fencing token of a lock, and the lock's version 2 tickets: first the holders, then the
+ * waiters. Each of these tickets has its own lease, which ends by the log time.
+ */
 final class TicketQueue implements Writable {
-    /** Tokens are times in microseconds, so they also grow where nothing is left of the earlier ones. */
+    /** Tokens follow the time in microseconds, so they keep growing after this entry has been deleted. */
     private static final long TOKENS_PER_MILLI = 1_000;
 
     private static final int MAX_TICKETS = 1_024;
 
-    /** A queue whose nodes have all gone is deleted so long after its last lease. */
+    /** The time after the end of the last lease at which an abandoned entry is deleted. */
     private static final long ABANDONED_MILLIS = 3_600_000;
 
     record Place(Ticket ticket, long untilMillis, long token) {}
@@ -41,7 +44,7 @@ final class TicketQueue implements Writable {
                 place -> out.put(place.ticket).putVarint(place.untilMillis).putVarint(place.token));
     }
 
-    /** Returns the token of the ticket afterwards, or what stands for none. */
+    /** Applies an action, and returns the fencing token or the status code that the ticket has afterwards. */
     long apply(LeaseCommand.Action action, Ticket ticket, long now, long version) {
         places.removeIf(place -> place.untilMillis <= now
                 || (action == LeaseCommand.Action.RELEASE && place.ticket.id() == ticket.id()));
@@ -59,22 +62,56 @@ final class TicketQueue implements Writable {
                 places.add(new Place(ticket, now + ticket.leaseMillis(), Ticket.WAITING));
             }
         }
-        grant(Math.max(now * TOKENS_PER_MILLI, version));
+        grant(now, version);
         if (action == LeaseCommand.Action.TRY) {
             places.removeIf(place -> place.ticket.id() == ticket.id() && place.token == Ticket.WAITING);
         }
         return find(ticket.id()).map(Place::token).orElse(refusal);
     }
 
-    private void grant(long leastToken) {
+    private void grant(long now, long version) {
         long taken = 0;
         for (int i = 0; i < places.size(); i++) {
             Place place = places.get(i);
             taken += place.ticket.permits();
             if (place.token == Ticket.WAITING && taken <= place.ticket.capacity()) {
-                lastToken = Math.max(lastToken + 1, leastToken);
-                places.set(i, new Place(place.ticket, place.untilMillis, lastToken));
+                places.set(i, new Place(place.ticket, place.untilMillis, nextToken(now, version)));
             }
+        }
+    }
+
+    /** Issues a fencing token. */
+    long nextToken(long now, long version) {
+        lastToken = Math.max(lastToken + 1, Math.max(now * TOKENS_PER_MILLI, version));
+        return lastToken;
+    }
+
+    /** Returns the tickets whose leases have not ended. */
+    List<Place> live(long now) {
+        return places.stream().filter(place -> place.untilMillis > now).toList();
+    }
+
+    /** Ends the leases of all holders, and returns the number of these holders. */
+    int expireHolders(long now) {
+        int before = live(now).size();
+        places.replaceAll(place -> place.token == Ticket.WAITING
+                ? place
+                : new Place(place.ticket, Math.min(now, place.untilMillis), place.token));
+        return before - live(now).size();
+    }
+
+    /** Loads the entry with the given key, or returns an empty queue if there is no such entry. */
+    static TicketQueue load(SystemEntries entries, byte[] key) {
+        TicketQueue queue = entries.find(key, TicketQueue::read);
+        return queue == null ? new TicketQueue() : queue;
+    }
+
+    /** Writes the entry, or removes the entry if it is no longer needed. */
+    void store(SystemEntries entries, byte[] key) {
+        if (obsoleteAtMillis() <= entries.now()) {
+            entries.remove(key);
+        } else {
+            entries.put(key, this, obsoleteAtMillis());
         }
     }
 
@@ -82,7 +119,7 @@ final class TicketQueue implements Writable {
         return places.stream().filter(place -> place.ticket.id() == ticket).findFirst();
     }
 
-    /** The tokens by ticket. */
+    /** Returns the fencing tokens of the holders by ticket ID. */
     Map<Long, Long> holders() {
         Map<Long, Long> tokens = new HashMap<>();
         places.stream()
@@ -91,14 +128,14 @@ final class TicketQueue implements Writable {
         return tokens;
     }
 
-    /** From when on the entry is not needed: also the next token is larger without it. */
-    long obsoleteAtMillis() {
+    /** Returns the time from which the entry is needed neither for its tickets nor for its last token. */
+    private long obsoleteAtMillis() {
         return places.stream()
                 .mapToLong(place -> place.untilMillis + ABANDONED_MILLIS)
                 .reduce(millisAboveTokens(), Math::max);
     }
 
-    /** The earliest time that gives a larger token than all so far. */
+    /** Returns the earliest time that yields a token larger than all tokens issued so far. */
     long millisAboveTokens() {
         return lastToken / TOKENS_PER_MILLI + 1;
     }

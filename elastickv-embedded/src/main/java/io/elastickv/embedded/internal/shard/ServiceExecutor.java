@@ -55,7 +55,7 @@ final class ServiceExecutor {
                 && !several.slots().stream().allMatch(owned::contains)) {
             return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
         } else if (command instanceof CoordinationCommand lease) {
-            return system.leases.execute(lease);
+            return system.leases.execute(lease, this::onData);
         } else if (command instanceof RangeCommand range) {
             return onRange(range);
         } else if (command instanceof TransactionCommand step) {

@@ -2,95 +2,116 @@ package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.Election;
 import io.elastickv.api.Fence;
-import io.elastickv.api.Grant;
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.api.OverloadedException;
-import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.Futures;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An {@link Election}: a thread that takes a lock again and again, and tells its listener. */
+/**
+ * A candidate that acquires the election's lock again after each term, and notifies its listener. The steps of the
+ * campaign run on the node's {@link SerialExecutor}, and the listener runs on the executor for listeners. Thread-safe.
+ */
 final class Candidacy implements Election {
     private static final Logger LOG = LoggerFactory.getLogger(Candidacy.class);
-    private static final long PAUSE_MILLIS = 200;
+    private static final long PAUSE_NANOS = 200_000_000L;
 
-    private final Tickets tickets;
-    private final Tickets.Wanted wanted;
+    /** Completes when the candidate has withdrawn and the listener has returned for the last time. */
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    private final Grants grants;
+    private final Store store;
+    private final Wanted wanted;
     private final Election.Listener listener;
-    private final Thread thread;
-    private volatile @Nullable TicketLease leading;
+    private final Executor listeners;
+
+    /** Ends the current step early. Used only on the serial executor. */
+    private Runnable abortStep = () -> {};
+
+    private volatile @Nullable Claim leading;
+    private volatile @Nullable Thread listenerThread;
     private volatile boolean closed;
 
-    /** Under this object's lock: the listener is not interrupted. */
-    private boolean calling;
-
-    Candidacy(
-            String node,
-            Tickets tickets,
-            Tickets.Wanted wanted,
-            Election.Listener listener,
-            Consumer<Candidacy> ended) {
-        this.tickets = tickets;
+    Candidacy(Grants grants, Wanted wanted, Election.Listener listener, Executor listeners) {
+        this.grants = grants;
+        this.store = grants.tickets().store;
         this.wanted = wanted;
         this.listener = listener;
-        this.thread = new Thread(
-                () -> {
-                    try {
-                        run();
-                    } finally {
-                        ended.accept(this);
-                    }
-                },
-                "elastickv-" + node + "-election");
-        thread.setDaemon(true);
+        this.listeners = listeners;
     }
 
     void start() {
-        thread.start();
+        store.callback(this::campaign);
     }
 
-    private void run() {
-        for (long pause = 0; !closed && !tickets.hasEnded(); pause = PAUSE_MILLIS) {
-            try {
-                TimeUnit.MILLISECONDS.sleep(pause);
-                lead(tickets.acquire(wanted, Tickets.FOR_EVER_NANOS).orElseThrow());
-            } catch (InterruptedException | ExecutionException | UnavailableException | OverloadedException e) {
-                LOG.debug("the candidacy in election {} was interrupted", wanted.name(), e);
-            } catch (InvalidRequestException e) {
-                LOG.error(
-                        "this node has left election {} because its request to become the leader was rejected as"
-                                + " invalid",
-                        wanted.name(),
-                        e);
-                return;
-            }
+    private void campaign() {
+        if (closed || grants.tickets().hasEnded()) {
+            ended.complete(true);
+            return;
+        }
+        Acquisition acquisition = Acquisition.start(grants.tickets(), wanted, Tickets.FOR_EVER_NANOS);
+        abortStep = acquisition::cancel;
+        Futures.consume(acquisition.result, won -> won.ifPresentOrElse(this::lead, this::pause), this::failed);
+    }
+
+    private void failed(Throwable failure) {
+        if (failure instanceof InvalidRequestException) {
+            LOG.error(
+                    "this node has left election {} because its request to become the leader was rejected as invalid",
+                    wanted.name(),
+                    failure);
+            ended.complete(true);
+        } else {
+            LOG.debug("the candidacy in election {} failed and will be repeated", wanted.name(), failure);
+            pause();
         }
     }
 
-    private void lead(TicketLease lease) throws InterruptedException, ExecutionException {
-        try (lease) {
-            if (closed) {
-                return;
-            }
-            leading = lease;
-            try {
-                if (call(() -> listener.elected(lease.fence())) && !closed) {
-                    lease.over.get();
-                }
-            } finally {
-                leading = null;
-                call(listener::deposed);
-            }
+    private void pause() {
+        if (closed) {
+            ended.complete(true);
+            return;
         }
+        store.after(PAUSE_NANOS, this::campaign);
+        abortStep = () -> ended.complete(true);
+    }
+
+    private void lead(Claim claim) {
+        if (closed) {
+            stepDown(claim);
+            return;
+        }
+        CompletableFuture<Boolean> termOver = new CompletableFuture<>();
+        abortStep = () -> termOver.complete(true);
+        Futures.ignore(claim.over.thenRun(abortStep), "ending a term of leadership");
+        listeners.execute(() -> {
+            leading = claim;
+            if (!call(() -> listener.elected(fenceOf(claim)))) {
+                termOver.complete(true);
+            }
+            Futures.ignore(termOver.thenRunAsync(() -> depose(claim), listeners), "deposing a leader");
+        });
+    }
+
+    /**
+     * Releases the lock only after the listener has returned, so that the next leader does not overlap with this one.
+     */
+    private void depose(Claim claim) {
+        leading = null;
+        call(listener::deposed);
+        stepDown(claim);
+    }
+
+    private void stepDown(Claim claim) {
+        Futures.ignore(claim.release().thenRunAsync(this::pause, store::callback), "giving up a leadership");
     }
 
     private boolean call(Runnable method) {
-        setCalling(true);
+        listenerThread = Thread.currentThread();
         try {
             method.run();
             return true;
@@ -98,40 +119,41 @@ final class Candidacy implements Election {
             LOG.error("the listener of election {} threw an exception", wanted.name(), e);
             return false;
         } finally {
-            setCalling(false);
+            listenerThread = null;
         }
     }
 
-    private synchronized void setCalling(boolean now) {
-        calling = now;
-        Thread.interrupted(); // what it meant is in the field closed
+    private Fence fenceOf(Claim claim) {
+        return new Fence(wanted.name(), claim.token());
     }
 
     @Override
     public Optional<Fence> leadership() {
-        return Optional.ofNullable(leading).filter(Grant::isHeld).map(Grant::fence);
+        return Optional.ofNullable(leading).filter(Claim::isHeld).map(this::fenceOf);
     }
 
-    synchronized void resign() {
+    /** Withdraws from the election, and returns {@link #ended}. */
+    CompletableFuture<Boolean> resign() {
         closed = true;
-        if (!calling) {
-            thread.interrupt();
-        }
+        store.callback(() -> abortStep.run());
+        return ended;
     }
 
-    void awaitEnd(long nanos) {
-        try {
-            if (Thread.currentThread() != thread) {
-                TimeUnit.NANOSECONDS.timedJoin(thread, nanos);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    @Override
+    public CompletableFuture<Void> closeAsync() {
+        return grants.notifyAfter(resign());
+    }
+
+    /** Returns whether the current thread is inside the listener, and thus must not wait for the listener to return. */
+    boolean isCalledByListener() {
+        return Thread.currentThread().equals(listenerThread);
     }
 
     @Override
     public void close() {
-        resign();
-        awaitEnd(Tickets.FOR_EVER_NANOS);
+        CompletableFuture<Boolean> done = resign();
+        if (!isCalledByListener()) {
+            grants.awaitUnlessInterrupted(done);
+        }
     }
 }

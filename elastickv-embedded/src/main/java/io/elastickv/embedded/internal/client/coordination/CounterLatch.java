@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A latch is a counter of how often it was counted down, so that no count competes with another; those who wait watch
- * it.
+ * A latch that stores how often it has been counted down. Each count is an increment, so counts never conflict with
+ * each other. Waiting callers watch the counter.
  */
 record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes, long initial)
         implements DistributedLatch {
@@ -70,7 +70,7 @@ record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes,
         }
     }
 
-    /** However short the wait, a read gets its round. An outage is waited out by the watch. */
+    /** Reads the count even if the waiting time is very short. During an outage, the watch takes over the waiting. */
     private boolean isOpenNow() {
         try {
             return countBy(store.withTimeout(Duration.ofNanos(Tickets.ROUND_NANOS))) == 0;

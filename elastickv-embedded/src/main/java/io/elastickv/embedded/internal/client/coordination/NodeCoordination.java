@@ -5,85 +5,136 @@ import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedLatch;
 import io.elastickv.api.DistributedSemaphore;
 import io.elastickv.api.Election;
+import io.elastickv.api.EphemeralEntry;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.FencedReadWriteLock;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.LockHolder;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
+import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link Coordination} of a node. Thread-safe. */
+/** Implements {@link Coordination} for one node. Thread-safe. */
 public final class NodeCoordination {
     private static final Logger LOG = LoggerFactory.getLogger(NodeCoordination.class);
     private static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
+    private static final Bytes NO_VALUE = Bytes.utf8("");
     private static final long CLOSE_NANOS = 2_000_000_000L;
 
     private final String node;
     private final Store store;
-    private final Tickets tickets;
+    private final Grants grants;
+    private final Executor listeners;
     private final Function<Bytes, Watch<Bytes, Bytes>> watches;
     private final Map<ThreadLock.Holder, ThreadLock.Hold> holds = new ConcurrentHashMap<>();
-    private final Set<Candidacy> candidacies = ConcurrentHashMap.newKeySet();
+    private final Set<Candidacy> candidacies = Collections.synchronizedSet(new LinkedHashSet<>());
 
-    public NodeCoordination(String node, Store store, Function<Bytes, Watch<Bytes, Bytes>> watches) {
+    /**
+     * Creates the service, which starts no thread.
+     *
+     * @param listeners runs the listeners of elections, which may block
+     * @param watches returns a watch on one key
+     */
+    public NodeCoordination(
+            String node, Store store, Executor listeners, Function<Bytes, Watch<Bytes, Bytes>> watches) {
         this.node = node;
         this.store = store;
-        this.tickets = new Tickets(store, node);
+        this.grants = new Grants(store, new Tickets(store, node));
+        this.listeners = listeners;
         this.watches = watches;
     }
 
+    /** Returns the view that has the default lease duration. */
     public Coordination view() {
         return new WithLease(DEFAULT_LEASE);
     }
 
-    /** Resigns and gives all back, while the node still reaches the cluster. */
+    /** Like {@link #closeAsync}, but waits for the result. */
     public void close() {
-        long deadlineNanos = System.nanoTime() + CLOSE_NANOS;
-        candidacies.forEach(Candidacy::resign);
-        candidacies.forEach(candidacy -> candidacy.awaitEnd(deadlineNanos - System.nanoTime()));
-        try {
-            tickets.close().get(CLOSE_NANOS, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.debug(
-                    "node {}: could not release all locks and permits; they are freed when their leases expire",
-                    node,
-                    e);
+        grants.awaitUnlessInterrupted(closeAsync());
+    }
+
+    /**
+     * Withdraws from all elections, releases all locks and deletes all ephemeral entries. Must be called while the node
+     * can still reach the cluster. The future completes within four seconds and never fails.
+     */
+    public CompletableFuture<Boolean> closeAsync() {
+        List<CompletableFuture<Boolean>> resigned = new ArrayList<>();
+        for (Candidacy candidacy : List.copyOf(candidacies)) {
+            CompletableFuture<Boolean> ended = candidacy.resign();
+            if (!candidacy.isCalledByListener()) {
+                resigned.add(ended);
+            }
         }
+        return inTime(Futures.all(resigned.stream()))
+                .thenCompose(allResigned -> inTime(grants.tickets().close()))
+                .thenApply(released -> {
+                    if (!released) {
+                        LOG.debug("node {} could not release all its locks; they expire with their leases", node);
+                    }
+                    return released;
+                });
+    }
+
+    /** Returns a future that tells whether a step of closing has succeeded within its time limit. */
+    private CompletableFuture<Boolean> inTime(CompletableFuture<?> step) {
+        CompletableFuture<Boolean> succeeded = step.handle((result, failure) -> failure == null);
+        if (!succeeded.isDone()) {
+            Runnable cancel = store.direct().after(CLOSE_NANOS, () -> succeeded.complete(false));
+            Futures.ignore(succeeded.thenRun(cancel), "cancelling a timer");
+        }
+        return succeeded;
     }
 
     private record Sides(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
 
-    /** @param one what is wanted for one permit */
-    private record Permits(Tickets tickets, Tickets.Wanted one) implements DistributedSemaphore {
+    /** A semaphore. {@code one} is the request for a single permit. */
+    private record Permits(Grants grants, Wanted one) implements DistributedSemaphore {
+        private Wanted wanted(int permits) {
+            checkPermits(permits, one.capacity() / one.permits());
+            return one.withPermits(permits * one.permits());
+        }
+
         @Override
         public Grant acquire(int permits) throws InterruptedException {
-            return tryAcquire(permits, Duration.ofNanos(Tickets.FOR_EVER_NANOS)).orElseThrow();
+            return grants.acquire(wanted(permits), Tickets.FOR_EVER_NANOS).orElseThrow();
         }
 
         @Override
         public Optional<Grant> tryAcquire(int permits, Duration wait) throws InterruptedException {
-            checkPermits(permits, one.capacity() / one.permits());
-            return tickets.acquire(
-                            new Tickets.Wanted(one.name(), permits * one.permits(), one.capacity(), one.lease()),
-                            TimeUnit.NANOSECONDS.convert(wait))
-                    .map(Grant.class::cast);
+            return grants.acquire(wanted(permits), TimeUnit.NANOSECONDS.convert(wait));
+        }
+
+        @Override
+        public CompletableFuture<Grant> acquireAsync(int permits) {
+            return grants.acquireAsync(wanted(permits), Tickets.FOR_EVER_NANOS, Optional::orElseThrow);
+        }
+
+        @Override
+        public CompletableFuture<Optional<Grant>> tryAcquireAsync(int permits, Duration wait) {
+            return grants.acquireAsync(wanted(permits), TimeUnit.NANOSECONDS.convert(wait), Function.identity());
         }
     }
 
@@ -100,13 +151,13 @@ public final class NodeCoordination {
             this.lease = lease;
         }
 
-        private Tickets.Wanted wanted(String name, int permits, int capacity) {
+        private Wanted wanted(String name, int permits, int capacity) {
             ApiMapping.checkName(name);
-            return new Tickets.Wanted(name, permits, capacity, lease);
+            return new Wanted(name, permits, capacity, lease, NO_VALUE);
         }
 
-        private Tickets.Wanted exclusive(String name) {
-            return wanted(name, Tickets.LOCK_PERMITS, Tickets.LOCK_PERMITS);
+        private Wanted exclusive(String name) {
+            return wanted(name, Wanted.LOCK_PERMITS, Wanted.LOCK_PERMITS);
         }
 
         @Override
@@ -120,19 +171,19 @@ public final class NodeCoordination {
         @Override
         public FencedReadWriteLock readWriteLock(String name) {
             return new Sides(
-                    new ThreadLock(tickets, wanted(name, 1, Tickets.LOCK_PERMITS), holds),
-                    new ThreadLock(tickets, exclusive(name), holds));
+                    new ThreadLock(grants, wanted(name, 1, Wanted.LOCK_PERMITS), holds),
+                    new ThreadLock(grants, exclusive(name), holds));
         }
 
         @Override
         public DistributedSemaphore mutex(String name) {
-            return new Permits(tickets, exclusive(name));
+            return new Permits(grants, exclusive(name));
         }
 
         @Override
         public DistributedSemaphore semaphore(String name, int permits) {
             checkPermits(permits, Integer.MAX_VALUE);
-            return new Permits(tickets, wanted(name, 1, permits));
+            return new Permits(grants, wanted(name, 1, permits));
         }
 
         @Override
@@ -147,11 +198,45 @@ public final class NodeCoordination {
 
         @Override
         public Election elect(String name, Election.Listener listener) {
-            Candidacy candidacy = new Candidacy(
-                    node, tickets, exclusive(name), Objects.requireNonNull(listener), candidacies::remove);
+            return elect(name, NO_VALUE, listener);
+        }
+
+        @Override
+        public Election elect(String name, Bytes value, Election.Listener listener) {
+            ApiMapping.checkName(name);
+            if (value.length() > CoordinationCommand.MAX_VALUE_BYTES) {
+                throw ApiMapping.invalid("value length = " + value.length() + " bytes: the value of a candidate must"
+                        + " have at most " + CoordinationCommand.MAX_VALUE_BYTES + " bytes");
+            }
+            Wanted wanted = new Wanted(name, Wanted.LOCK_PERMITS, Wanted.LOCK_PERMITS, lease, value);
+            Candidacy candidacy = new Candidacy(grants, wanted, Objects.requireNonNull(listener), listeners);
             candidacies.add(candidacy);
+            Futures.ignore(candidacy.ended.thenRun(() -> candidacies.remove(candidacy)), "forgetting a candidacy");
             candidacy.start();
             return candidacy;
+        }
+
+        @Override
+        public Optional<LockHolder> leader(String name) {
+            return store.await(false, here -> LeaderObserver.read(here, name, CoordinationQuery.FirstHolder.UNKNOWN));
+        }
+
+        @Override
+        public Watch.Registration observe(String name, Consumer<Optional<LockHolder>> listener) {
+            ApiMapping.checkName(name);
+            LeaderObserver observer = new LeaderObserver(store, name, Objects.requireNonNull(listener), listeners);
+            observer.poll(CoordinationQuery.FirstHolder.UNKNOWN);
+            return observer;
+        }
+
+        @Override
+        public EphemeralEntry putEphemeral(Bytes key, Bytes value) {
+            return grants.putEphemeral(key, value, lease);
+        }
+
+        @Override
+        public CompletableFuture<EphemeralEntry> putEphemeralAsync(Bytes key, Bytes value) {
+            return grants.putEphemeralAsync(key, value, lease);
         }
 
         @Override

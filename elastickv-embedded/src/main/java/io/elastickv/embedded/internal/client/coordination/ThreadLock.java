@@ -9,27 +9,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
 /**
- * One side of a read-write lock. The cluster sees one ticket for each thread; how often that has locked is counted
- * here.
+ * One side of a reentrant read-write lock. The cluster stores one ticket for each thread, and this class counts how
+ * often the thread has acquired the lock.
  */
 final class ThreadLock implements FencedLock {
     record Holder(String name, Thread thread) {}
 
-    /** @param exclusive whether the grant is a writer's, which also covers that thread's read locks */
+    /**
+     * The grant of one thread.
+     *
+     * @param exclusive whether the grant is a write lock, which also covers the thread's read locks
+     */
     record Hold(Grant grant, boolean exclusive, int reads, int writes) {
         Hold plus(boolean write, int change) {
             return new Hold(grant, exclusive, write ? reads : reads + change, write ? writes + change : writes);
         }
     }
 
-    private final Tickets tickets;
-    private final Tickets.Wanted wanted;
+    private final Grants grants;
+    private final Wanted wanted;
     private final boolean write;
     private final Map<Holder, Hold> holds;
 
     /** @param holds of all locks of the node, so that two objects of one name are one lock */
-    ThreadLock(Tickets tickets, Tickets.Wanted wanted, Map<Holder, Hold> holds) {
-        this.tickets = tickets;
+    ThreadLock(Grants grants, Wanted wanted, Map<Holder, Hold> holds) {
+        this.grants = grants;
         this.wanted = wanted;
         this.write = wanted.permits() == wanted.capacity();
         this.holds = holds;
@@ -82,7 +86,7 @@ final class ThreadLock implements FencedLock {
         }
         Hold hold = holds.get(self());
         if (hold == null) {
-            Optional<TicketLease> grant = tickets.acquire(wanted, waitNanos);
+            Optional<Grant> grant = grants.acquire(wanted, waitNanos);
             grant.ifPresent(granted -> holds.put(self(), new Hold(granted, write, 0, 0).plus(write, 1)));
             return grant.isPresent();
         }
@@ -114,8 +118,8 @@ final class ThreadLock implements FencedLock {
 
     private IllegalMonitorStateException lost() {
         return new IllegalMonitorStateException(
-                "the lease of lock " + wanted.name() + " ended while this thread held the lock; another owner"
-                        + " may have acquired the lock in the meantime");
+                "the lease of lock " + wanted.name() + " ended while this thread held the lock, or the lock was"
+                        + " forced open; another owner may have acquired the lock in the meantime");
     }
 
     private Optional<Hold> hold() {

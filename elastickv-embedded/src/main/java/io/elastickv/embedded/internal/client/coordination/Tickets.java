@@ -1,42 +1,51 @@
 package io.elastickv.embedded.internal.client.coordination;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.CoordinationAnswer;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
-import java.security.SecureRandom;
+import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
-/** What a node holds and waits for: its session, which ends with it. Thread-safe. */
+/**
+ * Creates the tickets of a node, and ends them when the node closes. Any thread may call {@link #hasEnded} and
+ * {@link #close}. The other methods run on the {@link SerialExecutor} of {@link #store}.
+ */
 final class Tickets {
-    /** As good as for ever, and no overflow when it is added to the clock. */
+    /** A waiting time that never ends in practice, and that does not overflow when it is added to a clock. */
     static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
 
-    /** The permits of a lock: a writer takes all, a reader one. */
-    static final int LOCK_PERMITS = Integer.MAX_VALUE;
-
-    /** What a request is given at least, however short the wait. */
+    /** The least time that a request gets for its replication round, however short the waiting time is. */
     static final long ROUND_NANOS = 500_000_000L;
 
-    record Wanted(String name, int permits, int capacity, Duration lease) {}
+    /** The maximum number of held locks, waiting requests and ephemeral entries of one node. */
+    private static final int MAX_TICKETS = 100_000;
 
-    private final Store store;
+    /** Completes its futures and runs its timers on the serial executor. */
+    final Store store;
+
     private final String node;
-    private final SecureRandom random = new SecureRandom();
-    private final Set<TicketLease> open = ConcurrentHashMap.newKeySet();
+    private final Map<Duration, LockSession> sessions = new LinkedHashMap<>();
+    private final Set<Claim> withOwnLease = new LinkedHashSet<>();
+    private boolean sessionsRequired;
     private volatile boolean closed;
 
     Tickets(Store store, String node) {
-        this.store = store;
+        this.store = store.completingOn(new SerialExecutor());
         this.node = node;
     }
 
@@ -44,69 +53,81 @@ final class Tickets {
         return closed || store.hasEnded();
     }
 
-    /** Empty if the time is up. */
-    Optional<TicketLease> acquire(Wanted wanted, long waitNanos) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + Math.max(0, Math.min(waitNanos, FOR_EVER_NANOS));
-        // A ticket ends without a grant if its lease does, in an outage: then it joins the queue anew.
-        do {
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-            TicketLease lease = new TicketLease(
-                    store,
-                    wanted.name,
-                    new Ticket(random.nextLong() | 1, wanted.permits, wanted.capacity, wanted.lease.toMillis(), node));
-            open.add(lease);
-            Futures.ignore(lease.over.thenRun(() -> open.remove(lease)), "removing an ended ticket");
-            boolean granted = false;
-            try {
-                if (hasEnded()) {
-                    throw new UnavailableException("node " + node + " is closed or has stopped serving");
-                }
-                long answerNanos =
-                        waitNanos > 0 ? Math.max(ROUND_NANOS, deadlineNanos - System.nanoTime()) : FOR_EVER_NANOS;
-                check(lease.request(waitNanos > 0).get(answerNanos, TimeUnit.NANOSECONDS), wanted);
-                granted = lease.granted.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-                if (granted) {
-                    return Optional.of(lease);
-                }
-            } catch (TimeoutException e) {
-                leaveQueue(lease);
-            } catch (ExecutionException e) {
-                throw new UnavailableException("could not acquire " + wanted.name + ": " + e.getMessage(), e);
-            } finally {
-                if (!granted) {
-                    Futures.ignore(lease.release(), "releasing a lock lease");
-                }
-            }
-        } while (deadlineNanos - System.nanoTime() > 0);
-        return Optional.empty();
+    /** Records that a shard has shown cluster version 3 to be active before this node was notified. */
+    void requireSessions() {
+        sessionsRequired = true;
     }
 
-    /** Waits a moment, so that the caller's next request does not find this one before it. */
-    private static void leaveQueue(TicketLease lease) throws InterruptedException {
-        try {
-            lease.release().get(ROUND_NANOS, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            // It leaves later, or with its lease.
+    /** Returns a future that completes when this node knows which kind of ticket to use for a request. */
+    CompletableFuture<?> ready(Wanted wanted) {
+        if (wanted.value().length() > 0) {
+            return SessionSupport.await(store);
         }
+        // A node that has just started does not know the cluster version yet. The read waits for that version.
+        return store.isActive(ClusterVersion.SECOND)
+                ? CompletableFuture.completedFuture(true)
+                : store.read(
+                        new CoordinationQuery.Turn(wanted.slot(), wanted.encodedName(), 0),
+                        CoordinationAnswer.Turn.class);
     }
 
-    private static void check(long answer, Wanted wanted) {
-        if (answer == Ticket.OTHER_CAPACITY) {
-            throw ApiMapping.invalid(wanted.name + " is in use with another number of permits,"
-                    + " or as both a lock and a semaphore; use the name in the same way everywhere");
+    /** Sends a request for permits. */
+    Claim request(Wanted wanted, boolean waits) {
+        checkRoom();
+        if (sessionsRequired || store.isActive(ClusterVersion.THIRD)) {
+            LockSession session = session(wanted.lease());
+            Ticket ticket = wanted.ticket(session.nextTicketId(), node);
+            CoordinationCommand acquire = new CoordinationCommand.Acquire(
+                    wanted.slot(), session.id, ticket, wanted.encodedName(), waits, UnsafeBytes.array(wanted.value()));
+            return session.add(acquire, Router.ALWAYS_ADMITTED, ticket, wanted.description());
         }
-        if (answer == Ticket.QUEUE_FULL) {
+        OwnLeaseClaim claim =
+                new OwnLeaseClaim(store, wanted.ticket(store.scheduler().randomId() | 1, node), wanted);
+        withOwnLease.add(claim);
+        Futures.ignore(claim.released.thenRun(() -> withOwnLease.remove(claim)), "forgetting a released ticket");
+        claim.request(waits);
+        return claim;
+    }
+
+    /** Writes an ephemeral entry. Cluster version 3 must be active. */
+    Claim putEphemeral(byte[] key, byte[] value, Duration lease) {
+        checkRoom();
+        LockSession session = session(lease);
+        Ticket ticket = new Ticket(session.nextTicketId(), 0, 0, lease.toMillis(), node);
+        return session.add(
+                new CoordinationCommand.PutEphemeral(KeySlot.of(key), session.id, ticket, key, value),
+                key.length + value.length,
+                ticket,
+                "an ephemeral entry");
+    }
+
+    private LockSession session(Duration lease) {
+        return sessions.computeIfAbsent(
+                lease, same -> new LockSession(store, lease.toNanos(), idle -> sessions.remove(lease, idle)));
+    }
+
+    private void checkRoom() {
+        if (hasEnded()) {
+            throw new UnavailableException("node " + node + " is closed or has stopped serving");
+        }
+        if (sessions.values().stream().mapToInt(LockSession::size).sum() >= MAX_TICKETS) {
             throw new OverloadedException(
-                    wanted.name + " has reached the limit of 1,024 holders and waiters; retry later",
+                    "node " + node + " has reached the limit of 100,000 held locks, waiting requests and ephemeral"
+                            + " entries; release some of them or retry later",
                     Duration.ofMillis(100));
         }
     }
 
-    /** Gives all back, so that nobody has to wait for its leases to end. */
+    /** Releases all tickets, so that other nodes need not wait for the leases to expire. */
     CompletableFuture<?> close() {
         closed = true;
-        return Futures.all(open.stream().map(TicketLease::release));
+        return CompletableFuture.completedFuture(true).thenComposeAsync(start -> releaseAll(), store::callback);
+    }
+
+    private CompletableFuture<Void> releaseAll() {
+        List<CompletableFuture<?>> pending = new ArrayList<>();
+        List.copyOf(withOwnLease).forEach(claim -> pending.add(claim.release()));
+        List.copyOf(sessions.values()).forEach(session -> pending.add(session.close()));
+        return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new));
     }
 }

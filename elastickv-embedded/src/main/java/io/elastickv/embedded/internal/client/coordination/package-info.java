@@ -1,4 +1,4 @@
-/** The holder's side of locks, semaphores, latches and elections (ADR 0032). */
+/** The calling node's side of locks, semaphores, latches, elections and ephemeral entries (ADR 0032, ADR 0045). */
 @NullMarked
 package io.elastickv.embedded.internal.client.coordination;
 

@@ -1,0 +1,168 @@
+package io.elastickv.embedded.internal.client.coordination;
+
+import io.elastickv.api.NotAppliedException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.Ticket;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's side of one ticket, from the request until the release. Subclasses send the commands.
+ *
+ * <p>Any thread may call {@link #isHeld}, {@link #token} and {@link #release}. All other methods run on the node's
+ * {@link SerialExecutor}, and the futures complete there.
+ */
+abstract class Claim {
+    /** The pause before a failed renewal or release is repeated. */
+    static final long RETRY_NANOS = 500_000_000L;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Claim.class);
+
+    /** Completes with the shard's answer to the request, which is a fencing token or a status code. */
+    final CompletableFuture<Long> answered = new CompletableFuture<>();
+
+    /** Completes with true when the ticket is granted, or with false if the claim ends first. */
+    final CompletableFuture<Boolean> granted = new CompletableFuture<>();
+
+    /** Completes when this node stops relying on the ticket. */
+    final CompletableFuture<Boolean> over = new CompletableFuture<>();
+
+    /**
+     * Completes when the shard no longer has the ticket, or when the first attempt to release the ticket has failed.
+     */
+    final CompletableFuture<Boolean> released = new CompletableFuture<>();
+
+    final Store store;
+    final Ticket ticket;
+    final long leaseNanos;
+    private final String description;
+    private long renewedNanos;
+    private long offeredToken;
+    private volatile long validUntilNanos;
+    private volatile long token;
+    private volatile boolean ended;
+
+    /**
+     * Creates a claim whose request is about to be sent.
+     *
+     * @param store completes its futures on the node's {@link SerialExecutor}
+     * @param description names the subject of the claim in log messages
+     */
+    Claim(Store store, Ticket ticket, String description) {
+        this.store = store;
+        this.ticket = ticket;
+        this.description = description;
+        this.leaseNanos = TimeUnit.MILLISECONDS.toNanos(ticket.leaseMillis());
+        this.renewedNanos = store.nanoTime();
+        this.validUntilNanos = validUntil(renewedNanos);
+    }
+
+    /** Sends the release, and repeats the release for as long as the shard may still have the ticket. */
+    abstract void sendRelease();
+
+    /** The shard's lease starts later than this node's, and lasts a tenth longer to allow for different clock rates. */
+    private long validUntil(long sentNanos) {
+        return sentNanos + leaseNanos - leaseNanos / 10;
+    }
+
+    /** Handles the answer to the request, and returns whether the ticket is in use from now on. */
+    final boolean onAnswer(long answer) {
+        answered.complete(answer);
+        if (answer < Ticket.WAITING) {
+            gone();
+        } else if (over.isDone()) {
+            sendRelease();
+        } else {
+            offer(answer);
+        }
+        return !over.isDone();
+    }
+
+    final void onRequestFailed(Throwable failure) {
+        answered.completeExceptionally(failure);
+        if (failure instanceof NotAppliedException) {
+            gone();
+        } else {
+            end();
+            sendRelease();
+        }
+    }
+
+    /** Records that the shard has applied a renewal that was sent at the given time. */
+    final void renewed(long sentNanos) {
+        if (sentNanos - renewedNanos > 0 && !releaseIfExpired()) {
+            renewedNanos = sentNanos;
+            validUntilNanos = validUntil(sentNanos);
+            offer(offeredToken);
+        }
+    }
+
+    /** Accepts a grant. If little of the lease is left, as after an outage, the grant waits for the next renewal. */
+    final void offer(long newToken) {
+        offeredToken = Math.max(offeredToken, newToken);
+        if (offeredToken > 0 && answered.isDone() && leftNanos() > leaseNanos / 3) {
+            token = offeredToken;
+            granted.complete(true);
+        }
+    }
+
+    /** Releases a grant whose lease has run out, and returns whether the claim has ended. */
+    final boolean releaseIfExpired() {
+        if (token != 0 && leftNanos() <= 0 && !ended) {
+            LOG.warn("node {} has lost {} because the lease could not be renewed in time", ticket.owner(), description);
+            withdraw();
+        }
+        return ended;
+    }
+
+    final long renewedNanos() {
+        return renewedNanos;
+    }
+
+    final long leftNanos() {
+        return validUntilNanos - store.nanoTime();
+    }
+
+    final long token() {
+        return token;
+    }
+
+    final boolean isHeld() {
+        return !ended && leftNanos() > 0;
+    }
+
+    /** Ends the claim and releases the ticket. Returns {@link #released}, which never fails. */
+    final CompletableFuture<Boolean> release() {
+        ended = true;
+        store.callback(this::withdraw);
+        return released;
+    }
+
+    /** If the request is still in flight, its answer triggers the release, so that the release cannot overtake it. */
+    final void withdraw() {
+        if (end() && answered.isDone()) {
+            sendRelease();
+        }
+    }
+
+    /** Ends a claim whose ticket needs no release. */
+    void gone() {
+        end();
+        released.complete(true);
+    }
+
+    /** Stops relying on the ticket, and returns false if the claim had already ended. */
+    final boolean end() {
+        ended = true;
+        boolean first = over.complete(true);
+        granted.complete(false);
+        return first;
+    }
+
+    /** Returns the pause until the next renewal. Pauses end at common times, so that renewals share rounds. */
+    static long renewalPauseNanos(long leaseNanos, long nowNanos) {
+        return leaseNanos / 4 - Math.floorMod(nowNanos, leaseNanos / 20);
+    }
+}

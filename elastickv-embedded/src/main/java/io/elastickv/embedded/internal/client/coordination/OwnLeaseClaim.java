@@ -1,0 +1,98 @@
+package io.elastickv.embedded.internal.client.coordination;
+
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.CoordinationAnswer;
+import io.elastickv.embedded.internal.command.CoordinationQuery;
+import io.elastickv.embedded.internal.command.CoordinationResult;
+import io.elastickv.embedded.internal.command.LeaseCommand;
+import io.elastickv.embedded.internal.command.LeaseCommand.Action;
+import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.concurrent.CompletableFuture;
+
+/** A ticket of cluster version 2, which polls for its own turn and renews its own lease. */
+final class OwnLeaseClaim extends Claim {
+    private final Wanted wanted;
+    private Runnable cancelTick = () -> {};
+
+    OwnLeaseClaim(Store store, Ticket ticket, Wanted wanted) {
+        super(store, ticket, wanted.description());
+        this.wanted = wanted;
+        Futures.ignore(over.thenRun(() -> cancelTick.run()), "stopping the renewals of a ticket");
+    }
+
+    void request(boolean waits) {
+        Futures.consume(
+                send(waits ? Action.QUEUE : Action.TRY),
+                answer -> {
+                    if (onAnswer(answer)) {
+                        tickLater();
+                        awaitTurn();
+                    }
+                },
+                this::onRequestFailed);
+    }
+
+    private CompletableFuture<Long> send(Action action) {
+        return store.write(new LeaseCommand(wanted.slot(), wanted.encodedName(), action, ticket))
+                .thenApply(result -> ((CoordinationResult.Leased) result).token());
+    }
+
+    private CompletableFuture<Long> renew() {
+        long sentNanos = store.nanoTime();
+        return send(Action.RENEW).thenApply(answer -> {
+            if (answer < Ticket.WAITING) {
+                gone();
+            } else {
+                renewed(sentNanos);
+                offer(answer);
+            }
+            return answer;
+        });
+    }
+
+    private void tickLater() {
+        long pauseNanos = renewalPauseNanos(leaseNanos, store.nanoTime());
+        cancelTick = store.after(token() == 0 ? pauseNanos : Math.min(pauseNanos, leftNanos()), this::tick);
+    }
+
+    private void tick() {
+        if (store.hasEnded()) {
+            gone();
+        } else if (!releaseIfExpired()) {
+            Futures.ignore(renew(), "renewing a lock lease");
+            tickLater();
+        }
+    }
+
+    private void awaitTurn() {
+        if (granted.isDone() || store.hasEnded()) {
+            return;
+        }
+        CompletableFuture<Long> polled = store.withTimeout(SessionPolls.TIMEOUT)
+                .read(
+                        new CoordinationQuery.Turn(wanted.slot(), wanted.encodedName(), ticket.id()),
+                        CoordinationAnswer.Turn.class)
+                .thenCompose(turn -> {
+                    offer(turn.token());
+                    boolean settled = granted.isDone() || (turn.token() == Ticket.WAITING && !turn.stale());
+                    return settled ? CompletableFuture.completedFuture(turn.token()) : renew();
+                });
+        Futures.consume(
+                polled, answer -> awaitTurn(), failure -> store.after(SessionPolls.RETRY_NANOS, this::awaitTurn));
+    }
+
+    @Override
+    void sendRelease() {
+        releaseUntil(store.deadlineNanos() + leaseNanos);
+    }
+
+    private void releaseUntil(long leaseOverNanos) {
+        Futures.consume(send(Action.RELEASE), answer -> gone(), failure -> {
+            released.complete(false);
+            if (!store.hasEnded() && store.nanoTime() - leaseOverNanos < 0) {
+                store.after(RETRY_NANOS, () -> releaseUntil(leaseOverNanos));
+            }
+        });
+    }
+}

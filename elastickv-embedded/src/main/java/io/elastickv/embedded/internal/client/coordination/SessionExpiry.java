@@ -1,0 +1,24 @@
+package io.elastickv.embedded.internal.client.coordination;
+
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.servicestate.Leases;
+
+/** Ends the sessions of nodes that have stopped renewing them. Without this periodic check, no session ever expires. */
+public final class SessionExpiry {
+    /** The interval at which every replica that {@linkplain Leases#needsChecks needs checks} must be checked. */
+    public static final long CHECK_MILLIS = 200;
+
+    private SessionExpiry() {}
+
+    /**
+     * Measures the leases in one replica, and sends the commands that are due if the replica is the leader. Must be
+     * called on the replica's event loop.
+     *
+     * @param clockMillis the clock with which the replica would stamp a command
+     */
+    public static void check(Store store, Leases leases, long clockMillis, boolean leads) {
+        leases.dueCommands(store.nanoTime(), clockMillis, leads)
+                .forEach(command -> Futures.ignore(store.direct().write(command), "ending an expired lease"));
+    }
+}

@@ -1,0 +1,122 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.CoordinationResult;
+import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+
+/**
+ * Ties the values of ordinary keys to lock sessions (ADR 0045). The ticket of an ephemeral entry records the version of
+ * the value, and the end of the ticket deletes the key only if the key still has that version.
+ *
+ * <p>Each {@code data} parameter applies a write to an ordinary key, unless a transaction has locked the key.
+ */
+public final class EphemeralEntries {
+    private static final int DIGEST_BYTES = 16;
+
+    private final SystemEntries entries;
+    private final Intents intents;
+    private final LockSessions sessions;
+
+    /** The tickets whose values could not be deleted yet, by the key of the ticket's entry. */
+    private final NavigableMap<byte[], StoredTicket> orphans = new ConcurrentSkipListMap<>(KeyInterval.order(false));
+
+    EphemeralEntries(SystemEntries entries, Intents intents, LockSessions sessions) {
+        this.entries = entries;
+        this.intents = intents;
+        this.sessions = sessions;
+    }
+
+    /**
+     * Returns a fingerprint of a key and its value. A backup has no versions, so a restore recognizes ephemeral entries
+     * by their fingerprints.
+     */
+    public static byte[] digest(byte[] key, byte[] value) {
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update(sha.digest(key));
+            return Arrays.copyOf(sha.digest(value), DIGEST_BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this Java runtime does not provide SHA-256", e);
+        }
+    }
+
+    CommandResult put(CoordinationCommand.PutEphemeral command, Function<Command, CommandResult> data) {
+        CommandResult result = data.apply(command.put());
+        if (!(result instanceof CommandResult.Written written)) {
+            return result;
+        }
+        long created = sessions.open(command.session(), command.slot(), command.ticket());
+        sessions.put(new StoredTicket(
+                command.session(),
+                command.ticket(),
+                command.key(),
+                State.EPHEMERAL,
+                written.version(),
+                entries.version(),
+                digest(command.key(), command.value())));
+        return new CoordinationResult.Admitted(written.version(), created);
+    }
+
+    /** Revokes the tickets of a record whose values have been replaced or deleted. */
+    void revokeReplaced(SessionRecord record) {
+        record.tickets.values().stream()
+                .filter(ticket -> ticket.state() == State.EPHEMERAL && !isCurrent(ticket))
+                .toList()
+                .forEach(ticket -> sessions.put(ticket.with(State.REVOKED, ticket.number(), entries.version())));
+    }
+
+    private boolean isCurrent(StoredTicket ticket) {
+        return entries.versionOf(ticket.name()) == ticket.number();
+    }
+
+    /** Deletes the value of a ticket that has ended, now or as soon as no transaction has locked the key. */
+    void end(StoredTicket ticket, Function<Command, CommandResult> data) {
+        if (!delete(ticket, data)) {
+            StoredTicket orphan = ticket.with(State.ORPHANED, ticket.number(), entries.version());
+            entries.put(orphan.key(), orphan, 0);
+            index(orphan);
+        }
+    }
+
+    private boolean delete(StoredTicket ticket, Function<Command, CommandResult> data) {
+        Command delete = new Command.Delete(ticket.name(), new Precondition.VersionIs(ticket.number()), false);
+        return !isCurrent(ticket) || data.apply(delete) instanceof CommandResult.Written;
+    }
+
+    void index(StoredTicket orphan) {
+        orphans.put(orphan.key(), orphan);
+    }
+
+    /** May be called from any thread. */
+    boolean hasOrphans() {
+        return !orphans.isEmpty();
+    }
+
+    void settle(int slot, Function<Command, CommandResult> data) {
+        for (StoredTicket orphan : List.copyOf(orphans.values())) {
+            if (orphan.slot() == slot && delete(orphan, data)) {
+                entries.remove(orphan.key());
+                orphans.remove(orphan.key());
+            }
+        }
+    }
+
+    /** Reports the slots in which an orphaned value can be deleted now. */
+    void findUnsettled(long clockMillis, IntConsumer slots) {
+        orphans.values().stream()
+                .filter(orphan -> intents.blocker(orphan.name(), true, clockMillis) == null)
+                .forEach(orphan -> slots.accept(orphan.slot()));
+    }
+}

@@ -1,0 +1,171 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.command.CoordinationAnswer;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.CoordinationQuery;
+import io.elastickv.embedded.internal.command.SlotVersion;
+import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the records and tickets of the lock sessions in a shard, and indexes them by session. A session has a record
+ * in a slot for as long as the session has tickets in that slot.
+ */
+final class LockSessions {
+    private record Position(long version, long ticket) implements Comparable<Position> {
+        static Position of(StoredTicket ticket) {
+            return new Position(ticket.version(), ticket.id());
+        }
+
+        @Override
+        public int compareTo(Position other) {
+            return version != other.version ? Long.compare(version, other.version) : Long.compare(ticket, other.ticket);
+        }
+    }
+
+    private static final class Session {
+        final NavigableMap<Integer, SessionRecord> records = new TreeMap<>();
+
+        /** The tickets that do not wait, in the order of their last change. */
+        final NavigableMap<Position, StoredTicket> news = new TreeMap<>();
+    }
+
+    private final SystemEntries entries;
+    private final Waiters waiters;
+    private final NavigableMap<Long, Session> sessions = new ConcurrentSkipListMap<>();
+
+    /** Loads the session records. The caller passes the stored tickets to {@link #index}. */
+    LockSessions(SystemEntries entries, Waiters waiters) {
+        this.entries = entries;
+        this.waiters = waiters;
+        entries.keys(ReservedKeys.SESSION).forEach(key -> add(entries.get(key, SessionRecord::read)));
+    }
+
+    private void add(SessionRecord record) {
+        sessions.computeIfAbsent(record.session, id -> new Session()).records.put(record.slot, record);
+    }
+
+    /** May be called from any thread. */
+    boolean isEmpty() {
+        return sessions.isEmpty();
+    }
+
+    @Nullable
+    SessionRecord record(long session, int slot) {
+        Session found = sessions.get(session);
+        return found == null ? null : found.records.get(slot);
+    }
+
+    @Nullable
+    StoredTicket ticket(long session, int slot, long id) {
+        SessionRecord record = record(session, slot);
+        return record == null ? null : record.tickets.get(id);
+    }
+
+    /** Creates or renews the session's record for a new ticket, and returns the version of the record's creation. */
+    long open(long session, int slot, Ticket request) {
+        SessionRecord record = record(session, slot);
+        if (record == null) {
+            record = new SessionRecord(session, slot, request.leaseMillis(), entries.version());
+            add(record);
+        }
+        record.renew(entries);
+        return record.createdVersion;
+    }
+
+    /** Adds or replaces a ticket of a session whose record exists, and notifies the owner if necessary. */
+    void put(StoredTicket ticket) {
+        entries.put(ticket.key(), ticket, 0);
+        index(ticket);
+        if (isUrgent(ticket)) {
+            waiters.wake(ticket.session());
+        }
+    }
+
+    void index(StoredTicket ticket) {
+        Session session = Objects.requireNonNull(sessions.get(ticket.session()));
+        StoredTicket before = Objects.requireNonNull(session.records.get(ticket.slot()))
+                .tickets
+                .put(ticket.id(), ticket);
+        if (before != null) {
+            session.news.remove(Position.of(before));
+        }
+        if (ticket.state() != State.WAITING) {
+            session.news.put(Position.of(ticket), ticket);
+        }
+    }
+
+    private static boolean isUrgent(StoredTicket ticket) {
+        return ticket.state() == State.HELD_AFTER_WAIT || ticket.state() == State.REVOKED;
+    }
+
+    /** Removes a ticket, and removes the session's record together with the last ticket in the slot. */
+    void remove(StoredTicket ticket) {
+        Session session = Objects.requireNonNull(sessions.get(ticket.session()));
+        SessionRecord record = Objects.requireNonNull(session.records.get(ticket.slot()));
+        entries.remove(ticket.key());
+        record.tickets.remove(ticket.id());
+        session.news.remove(Position.of(ticket));
+        if (record.tickets.isEmpty()) {
+            entries.remove(record.key());
+            session.records.remove(record.slot);
+        }
+        if (session.records.isEmpty()) {
+            sessions.remove(ticket.session());
+        }
+    }
+
+    CoordinationAnswer.News news(CoordinationQuery.News query) {
+        boolean sameSlots = query.firstSlot() == entries.firstSlot && query.lastSlot() == entries.lastSlot;
+        long version = sameSlots ? query.afterVersion() : 0;
+        boolean urgent = !sameSlots;
+        List<CoordinationAnswer.TicketState> states = new ArrayList<>();
+        Session session = sessions.get(query.session());
+        if (session != null) {
+            for (StoredTicket ticket : session.news
+                    .tailMap(new Position(version, Long.MAX_VALUE), false)
+                    .values()) {
+                long token = ticket.state() == State.REVOKED ? Ticket.ABSENT : ticket.number();
+                states.add(new CoordinationAnswer.TicketState(ticket.slot(), ticket.id(), token));
+                urgent |= isUrgent(ticket);
+                version = ticket.version();
+            }
+        }
+        return new CoordinationAnswer.News(entries.firstSlot, entries.lastSlot, version, urgent, states);
+    }
+
+    /** Measures the leases. On the leader, returns the commands that end the records whose leases are over. */
+    List<CoordinationCommand> measure(long nowNanos, long clockMillis, boolean leads) {
+        List<CoordinationCommand> commands = new ArrayList<>();
+        sessions.forEach((id, session) -> {
+            List<SlotVersion> due = new ArrayList<>();
+            for (SessionRecord record : session.records.values()) {
+                record.observe(nowNanos, clockMillis);
+                if (leads && record.takeIfDue(nowNanos, clockMillis)) {
+                    due.add(new SlotVersion(record.slot, record.renewedVersion()));
+                }
+            }
+            if (!due.isEmpty()) {
+                commands.add(new CoordinationCommand.EndSession(due.get(0).slot(), id, due));
+            }
+        });
+        return commands;
+    }
+
+    void continueFrom(LockSessions before) {
+        sessions.forEach((id, session) -> session.records.forEach((slot, record) -> {
+            SessionRecord earlier = before.record(id, slot);
+            if (earlier != null) {
+                record.continueFrom(earlier);
+            }
+        }));
+    }
+}

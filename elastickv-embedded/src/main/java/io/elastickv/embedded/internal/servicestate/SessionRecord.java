@@ -1,0 +1,106 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.nio.ByteBuffer;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The lease of a lock session in one slot, and the session's tickets in that slot.
+ *
+ * <p>The record also notes when this replica first saw the latest renewal. That note is not replicated, and no command
+ * reads it.
+ */
+final class SessionRecord implements Writable {
+    /** The largest error of the cluster's clock that is assumed for a renewal which a replica sees late. */
+    private static final long CLOCK_MARGIN_MILLIS = 60_000;
+
+    private static final long REPEAT_NANOS = 1_000_000_000L;
+
+    final long session;
+    final int slot;
+    final long createdVersion;
+    final NavigableMap<Long, StoredTicket> tickets = new TreeMap<>();
+    private final long leaseMillis;
+    private long renewedVersion;
+    private long renewedMillis;
+
+    private long seenVersion;
+    private long dueNanos;
+    private boolean seenLate;
+
+    SessionRecord(long session, int slot, long leaseMillis, long createdVersion) {
+        this.session = session;
+        this.slot = slot;
+        this.leaseMillis = leaseMillis;
+        this.createdVersion = createdVersion;
+    }
+
+    byte[] key() {
+        return ReservedKeys.system(
+                ReservedKeys.SESSION,
+                slot,
+                ByteBuffer.allocate(Long.BYTES).putLong(session).array());
+    }
+
+    long renewedVersion() {
+        return renewedVersion;
+    }
+
+    void renew(SystemEntries entries) {
+        renewedVersion = entries.version();
+        renewedMillis = entries.now();
+        entries.put(key(), this, 0);
+    }
+
+    /** Starts to measure the lease if this replica has not seen the latest renewal before. */
+    void observe(long nowNanos, long clockMillis) {
+        if (seenVersion != renewedVersion) {
+            seenVersion = renewedVersion;
+            dueNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
+            seenLate = clockMillis - renewedMillis > CLOCK_MARGIN_MILLIS;
+        }
+    }
+
+    /**
+     * Returns whether the leader should propose the end of this record now. After a true result, the result is false
+     * for a second.
+     *
+     * <p>A replica that has just started cannot have measured the time since an old renewal. Such a replica also
+     * accepts the cluster's clock, because otherwise every restart would extend a long lease by its full duration.
+     */
+    boolean takeIfDue(long nowNanos, long clockMillis) {
+        boolean overByClock = seenLate && clockMillis - renewedMillis - CLOCK_MARGIN_MILLIS > leaseMillis;
+        if (nowNanos - dueNanos < 0 && !overByClock) {
+            return false;
+        }
+        dueNanos = nowNanos + REPEAT_NANOS;
+        seenLate = false;
+        return true;
+    }
+
+    /** Continues the measurement of the instance that represented this record before the state was rebuilt. */
+    void continueFrom(SessionRecord before) {
+        seenVersion = before.seenVersion;
+        dueNanos = before.dueNanos;
+        seenLate = before.seenLate;
+    }
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.putLong(session).putVarint(slot).putVarint(leaseMillis).putVarint(createdVersion);
+        out.putVarint(renewedVersion).putVarint(renewedMillis);
+    }
+
+    static SessionRecord read(ByteReader in) {
+        SessionRecord record =
+                new SessionRecord(in.getLong(), in.getVarint(Integer.MAX_VALUE), in.getVarint(), in.getVarint());
+        record.renewedVersion = in.getVarint();
+        record.renewedMillis = in.getVarint();
+        return record;
+    }
+}

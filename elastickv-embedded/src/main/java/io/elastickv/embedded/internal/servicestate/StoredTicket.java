@@ -1,0 +1,88 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.CommandLimits;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.Ticket;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The system entry of one ticket of a session: a request for a lock, or the ownership of an ephemeral entry.
+ *
+ * @param name the name of the lock, or the key of the ephemeral entry
+ * @param number the position in the queue of a waiter, the fencing token of a holder, or the version of an ephemeral
+ *     value
+ * @param version the version of the command that gave the ticket its state
+ * @param value the value of a candidate, or the digest of an ephemeral value
+ */
+record StoredTicket(long session, Ticket request, byte[] name, State state, long number, long version, byte[] value)
+        implements Writable {
+    private static final List<State> STATES = List.of(State.values());
+
+    /** The states of a ticket. The stored code of a state is its position, so the order must not change. */
+    enum State {
+        WAITING,
+        /** Granted by the command that added the ticket. */
+        HELD_AT_ONCE,
+        /** Granted by a later command, so the owner has to be notified. */
+        HELD_AFTER_WAIT,
+        /** Ended by someone other than the owner. The ticket remains until the owner has been notified. */
+        REVOKED,
+        /** No longer held, but the permits stay occupied because a prepared transaction has checked the fence. */
+        DRAINING,
+        /** Owns an ephemeral value. */
+        EPHEMERAL,
+        /** Owned an ephemeral value that cannot be deleted yet because a prepared transaction has locked the key. */
+        ORPHANED;
+
+        boolean isHeld() {
+            return this == HELD_AT_ONCE || this == HELD_AFTER_WAIT;
+        }
+
+        /** Returns false for the states in which a ticket has ended and outlives its session. */
+        boolean belongsToSession() {
+            return this != DRAINING && this != ORPHANED;
+        }
+    }
+
+    int slot() {
+        return KeySlot.of(name);
+    }
+
+    long id() {
+        return request.id();
+    }
+
+    /** Returns the entry's key. The last byte lets a forced release leave both a revoked and a draining entry. */
+    byte[] key() {
+        ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());
+        id.put((byte) (state.belongsToSession() ? 0 : 1));
+        return ReservedKeys.system(ReservedKeys.TICKET, slot(), id.array());
+    }
+
+    StoredTicket with(State newState, long newNumber, long newVersion) {
+        return new StoredTicket(session, request, name, newState, newNumber, newVersion, value);
+    }
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.putLong(session).put(request).putBytes(name).putByte(STATES.indexOf(state));
+        out.putVarint(number).putVarint(version).putBytes(value);
+    }
+
+    static StoredTicket read(ByteReader in) {
+        return new StoredTicket(
+                in.getLong(),
+                Ticket.read(in),
+                in.getBytes(CommandLimits.MAX_KEY_BYTES),
+                in.getOneOf(STATES),
+                in.getVarint(),
+                in.getVarint(),
+                in.getBytes(CoordinationCommand.MAX_VALUE_BYTES));
+    }
+}
