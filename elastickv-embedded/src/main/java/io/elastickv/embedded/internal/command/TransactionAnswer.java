@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,10 +42,105 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         }
     }
 
+    /** The result of a {@link TransactionQuery.Check}. */
+    enum Verdict {
+        /** The key or range has not changed at any time since the version that the check names. */
+        UNCHANGED,
+        /** The key or range is as it was read, but may have been different in the meantime. */
+        EQUAL,
+        /** The key or range is not as it was read. */
+        CHANGED
+    }
+
+    /**
+     * The answer to a {@link TransactionQuery.Read}. All parts of the answer describe the same state of the shard.
+     *
+     * @param version the version of the last command that the shard has applied
+     * @param nowMillis the time by which expiry was judged
+     * @param keys the states of the requested keys; if the values are large, only those of the first keys
+     * @param page the requested page, or null if the query requested none
+     * @param verdicts the result of each check
+     * @param changes the {@linkplain #fingerprint fingerprints} of the keys that were changed or locked for writing
+     *     after the requested version; null if the query did not request them or the replica does not know them
+     */
+    record Found(
+            long version,
+            long nowMillis,
+            List<Observed.Seen> keys,
+            @Nullable RangePage page,
+            List<Verdict> verdicts,
+            @Nullable List<Integer> changes)
+            implements TransactionAnswer {
+
+        private static final int HASH_BITS = 17;
+        private static final List<Verdict> VERDICTS = List.of(Verdict.UNCHANGED, Verdict.EQUAL, Verdict.CHANGED);
+
+        /** Returns a number that consists of a key's slot and a short hash of the key. The hash is never zero. */
+        public static int fingerprint(int slot, byte[] key) {
+            return wholeSlot(slot) | Math.max(1, (Arrays.hashCode(key) * 0x9E3779B9) >>> (Integer.SIZE - HASH_BITS));
+        }
+
+        /** Returns the fingerprint that stands for all keys of a slot. It is lower than those of the slot's keys. */
+        public static int wholeSlot(int slot) {
+            return slot << HASH_BITS;
+        }
+
+        /** Returns the slot of a fingerprint. */
+        public static int slotOf(int fingerprint) {
+            return fingerprint >>> HASH_BITS;
+        }
+
+        @Override
+        public int type() {
+            return 18;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(version).putVarint(nowMillis).putVarint(keys.size()).putEach(keys, out::put);
+            out.putBoolean(page != null);
+            if (page != null) {
+                page.writeBody(out);
+            }
+            out.putVarint(verdicts.size()).putEach(verdicts, verdict -> out.putByte(VERDICTS.indexOf(verdict)));
+            out.putBoolean(changes != null);
+            if (changes != null) {
+                out.putVarint(changes.size()).putEach(changes, out::putInt);
+            }
+        }
+
+        static Found read(ByteReader in) {
+            return new Found(
+                    in.getVarint(),
+                    in.getVarint(),
+                    in.getList(in.getCount(2), () -> Observed.Seen.read(in)),
+                    in.getBoolean() ? RangePage.read(in) : null,
+                    in.getList(in.getCount(1), () -> in.getOneOf(VERDICTS)),
+                    in.getBoolean() ? in.getList(in.getCount(Integer.BYTES), in::getInt) : null);
+        }
+    }
+
+    /**
+     * The shard owns the slots of a {@link TransactionQuery.Read} only up to {@code lastSlot}, and has read nothing.
+     */
+    record Divided(int lastSlot) implements TransactionAnswer {
+        @Override
+        public int type() {
+            return 19;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(lastSlot);
+        }
+    }
+
     /** Reads the fields of the query result with the given type code. */
     static TransactionAnswer read(int type, ByteReader in) {
         return switch (type) {
             case 14 -> Observed.read(in);
+            case 18 -> Found.read(in);
+            case 19 -> new Divided(Fields.slot(in));
             default -> throw new MalformedMessageException("unknown query result type " + type);
         };
     }

@@ -26,6 +26,7 @@ final class AppliedState {
     final ServiceState system;
     final ServiceExecutor executor;
     final QueryExecutor queries;
+    final LoadMeter meter;
 
     /**
      * The data that has arrived so far from another shard during a merge. The data is discarded when this shard's slot
@@ -34,6 +35,9 @@ final class AppliedState {
     ArrivingChunk arriving = ArrivingChunk.NOTHING;
 
     private volatile @Nullable PartialCopy copy;
+
+    /** Whether the store's journal belongs to this state, and not to an earlier state that used the same store. */
+    private boolean journalStarted;
 
     /**
      * Creates a state.
@@ -56,6 +60,7 @@ final class AppliedState {
         this.sessions = sessions;
         this.versionOffset = versionOffset;
         this.given = given;
+        this.meter = meter;
         this.system = owned.isEmpty()
                 ? new ServiceState(store, 0, -1, null)
                 : new ServiceState(store, owned.first(), owned.last(), before);
@@ -75,6 +80,23 @@ final class AppliedState {
         store.limitClear(progress == null ? null : owned);
     }
 
+    /**
+     * Returns the journal of recent changes, and starts one if necessary. Must be called on the apply thread.
+     *
+     * @param version the version of the last applied command
+     */
+    ChangeJournal journal(long version) {
+        ChangeJournal journal = journalStarted ? store.journal() : null;
+        if (journal == null) {
+            journal = new ChangeJournal(version, versionOffset);
+            store.recordIn(journal);
+            system.intents.onWriteLock(store::locked);
+            journalStarted = true;
+        }
+        journal.markUsed();
+        return journal;
+    }
+
     /** Returns the store that holds a slot which the shard owns or has given away. */
     TrackedStore storeOf(int slot) {
         return given != null && given.range().contains(slot) ? given.store() : store;
@@ -82,6 +104,7 @@ final class AppliedState {
 
     /** Captures the state as of the entry at {@code index}. See {@link ShardStateMachine#beginCapture()}. */
     StateCapture beginCapture(long index, CaptureBound bound) {
+        system.flush();
         return new StateCapture(
                 index,
                 epoch,

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Wraps a shard's store so that a merge can copy slots from one shard (the source) to another (the target); see ADR
  * 0041. On the source, the wrapper records which keys change during the copy. On the target, the wrapper keeps
- * {@link #clear} from deleting the entries that have been copied so far. Every write of the shard passes through the
- * wrapper, so no command can bypass it.
+ * {@link #clear} from deleting the entries that have been copied so far. The wrapper also feeds the
+ * {@link ChangeJournal} while transactions read from the replica. Every write of the shard passes through the wrapper,
+ * so no command can bypass it.
  */
 final class TrackedStore implements ShardStore {
 
@@ -35,6 +36,9 @@ final class TrackedStore implements ShardStore {
 
     /** The slots that {@link #clear} empties, or null for all slots. */
     private @Nullable SlotRanges clearable;
+
+    /** The journal that records all changes, or null if no transaction has read recently. */
+    private @Nullable ChangeJournal journal;
 
     private TrackedStore(ShardStore store) {
         this.store = store;
@@ -57,6 +61,24 @@ final class TrackedStore implements ShardStore {
     void untrack(ChangedKeys changes) {
         changes.drop();
         tracked.compareAndSet(changes, null);
+    }
+
+    /** Returns the journal that records the changes, or null if there is none. Call on the apply thread. */
+    @Nullable
+    ChangeJournal journal() {
+        return journal;
+    }
+
+    /** Records the changes of all later commands in a journal, until the journal is idle. Call on the apply thread. */
+    void recordIn(ChangeJournal newJournal) {
+        journal = newJournal;
+    }
+
+    /** Records that a transaction has locked a key for writing. */
+    void locked(byte[] key) {
+        if (journal != null) {
+            journal.locked(key);
+        }
     }
 
     /** Limits {@link #clear} to some slots, or removes the limit if {@code slots} is null. */
@@ -88,11 +110,17 @@ final class TrackedStore implements ShardStore {
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
         store.put(slot, key, value, version, expiresAtMillis);
         changed(key, value.length);
+        if (journal != null) {
+            journal.written(slot, key);
+        }
     }
 
     @Override
     public void setExpiry(int slot, byte[] key, long expiresAtMillis) {
         store.setExpiry(slot, key, expiresAtMillis);
+        if (journal != null) {
+            journal.expiryChanged(slot, key);
+        }
         EntryInfo entry = batchChanges == null ? null : store.describe(slot, key);
         if (entry != null) {
             changed(key, entry.valueLength());
@@ -104,6 +132,9 @@ final class TrackedStore implements ShardStore {
         long old = store.remove(slot, key);
         if (old != ABSENT) {
             changed(key, 0);
+            if (journal != null) {
+                journal.removed(slot, key);
+            }
         }
         return old;
     }
@@ -117,6 +148,9 @@ final class TrackedStore implements ShardStore {
     @Override
     public void removeRange(int slot, KeyInterval interval) {
         store.removeRange(slot, interval);
+        if (journal != null) {
+            journal.removed(slot, interval);
+        }
         if (batchChanges != null) {
             batch.add(changes -> changes.add(new RemovedRange(slot, interval.from(), interval.to())));
         }
@@ -124,6 +158,7 @@ final class TrackedStore implements ShardStore {
 
     @Override
     public void clear() {
+        journal = null;
         SlotRanges slots = clearable;
         if (slots == null) {
             store.clear();
@@ -143,12 +178,15 @@ final class TrackedStore implements ShardStore {
         }
     }
 
-    // ---- The remaining methods only delegate. ----
-
     @Override
     public void beginCommand(long index) {
         store.beginCommand(index);
+        if (journal != null && !journal.beginCommand(index)) {
+            journal = null;
+        }
     }
+
+    // ---- The remaining methods only delegate. ----
 
     @Override
     public void advanceTime(long millis) {

@@ -1,33 +1,173 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangePage;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Observed.Seen;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
 import io.elastickv.embedded.internal.command.TransactionQuery;
+import io.elastickv.embedded.internal.command.TransactionQuery.Check;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Answers the queries of transactions. Must be used on the apply thread. */
+/**
+ * Answers one query of a transaction. Must be used on the apply thread, so that all parts of the answer describe the
+ * same state.
+ */
 final class TransactionQueries {
 
-    private TransactionQueries() {}
+    /** An answer ends with the value that brings the total size of its values to this number of bytes. */
+    private static final int MAX_VALUE_BYTES = 4 << 20;
 
-    static QueryResult answer(AppliedState state, TransactionQuery asked, long version, long now) {
-        TransactionQuery.Observe query = (TransactionQuery.Observe) asked;
+    private final AppliedState state;
+    private final long version;
+    private final long now;
+    private final ChangeJournal journal;
+    private final List<Seen> keys = new ArrayList<>();
+    private final List<Verdict> verdicts = new ArrayList<>();
+    private @Nullable RangePage page;
+
+    private TransactionQueries(AppliedState state, long version, long now) {
+        this.state = state;
+        this.version = version;
+        this.now = now;
+        this.journal = state.journal(version);
+    }
+
+    /**
+     * Answers a query whose first slot the shard owns.
+     *
+     * @param version the version of the last applied command
+     * @param now the leader's clock, or the log time if that is later
+     */
+    static QueryResult answer(AppliedState state, TransactionQuery query, long version, long now) {
+        if (!(query instanceof TransactionQuery.Read read)) {
+            return observe(state, (TransactionQuery.Observe) query, version, now);
+        }
+        int lastOwned = state.owned.endOfRun(read.slot());
+        if (lastOwned < read.lastSlot()) {
+            return new TransactionAnswer.Divided(lastOwned);
+        }
+        long asOf = read.asOfMillis() == 0 ? now : Math.max(read.asOfMillis(), state.store.logTimeMillis());
+        return new TransactionQueries(state, version, asOf).read(read);
+    }
+
+    private static QueryResult observe(AppliedState state, TransactionQuery.Observe query, long version, long now) {
         QueryResult read = state.queries.execute(new Query.GetMany(query.keys()), now, true);
         if (!(read instanceof QueryResult.Values found)) {
             return read;
         }
-        List<TransactionAnswer.Observed.Seen> seen = new ArrayList<>();
+        List<Seen> seen = new ArrayList<>();
         for (byte[] key : query.keys()) {
             StoredValue value = found.values().get(seen.size());
             EntryInfo evenExpired = state.store.describe(query.slot(), key);
-            seen.add(new TransactionAnswer.Observed.Seen(
+            seen.add(new Seen(
                     value == null || query.withValues() ? value : SlotQueries.withoutValue(evenExpired),
-                    evenExpired == null ? state.system.removals.absentSince(key, version) : evenExpired.version()));
+                    evenExpired == null
+                            ? state.journal(version).absentSince(query.slot(), key)
+                            : evenExpired.version()));
         }
         return new TransactionAnswer.Observed(version, seen);
+    }
+
+    /** Each step returns null if the step has succeeded, and otherwise the result that ends the query. */
+    private QueryResult read(TransactionQuery.Read query) {
+        QueryResult refusal = readKeys(query.keys());
+        RangeQuery.Page wanted = query.page();
+        if (refusal == null && wanted != null) {
+            refusal = readPage(wanted);
+        }
+        for (int i = 0; refusal == null && i < query.checks().size(); i++) {
+            Check check = query.checks().get(i);
+            refusal = check.read().condition() instanceof Precondition.OnRange range
+                    ? checkRange(KeySlot.of(check.read().key()), range, check.since())
+                    : checkKey(check);
+        }
+        return refusal != null
+                ? refusal
+                : new TransactionAnswer.Found(
+                        version, now, keys, page, verdicts, journal.changesAfter(query.changesAfter()));
+    }
+
+    private @Nullable QueryResult readKeys(List<byte[]> wanted) {
+        long bytes = 0;
+        for (int i = 0; i < wanted.size() && bytes < MAX_VALUE_BYTES; i++) {
+            byte[] key = wanted.get(i);
+            QueryResult result = state.queries.execute(new Query.Get(key), now, true);
+            if (!(result instanceof QueryResult.Value found)) {
+                return result;
+            }
+            StoredValue value = found.value();
+            if (value != null) {
+                bytes += value.value().length;
+                keys.add(new Seen(value, Math.max(value.version(), journal.lastExpiryChange())));
+            } else {
+                // An expiry has no version, so nothing shows that an expired key was absent at any earlier time.
+                int slot = KeySlot.of(key);
+                boolean expired = state.store.describe(slot, key) != null;
+                keys.add(new Seen(null, expired ? version + 1 : journal.absentSince(slot, key)));
+            }
+        }
+        return null;
+    }
+
+    private @Nullable QueryResult readPage(RangeQuery.Page wanted) {
+        QueryResult result = RangeQueries.answer(state, wanted, now, state.meter);
+        if (!(result instanceof RangePage found)) {
+            return result;
+        }
+        page = found;
+        journal.followRanges(wanted.slot(), version);
+        return null;
+    }
+
+    private @Nullable QueryResult checkKey(Check check) {
+        byte[] key = check.read().key();
+        QueryResult result = state.queries.execute(new Query.Describe(key), now, true);
+        if (!(result instanceof QueryResult.Described found)) {
+            return result;
+        }
+        Precondition present = found.exists()
+                ? new Precondition.Unchanged(found.version(), found.expiresAtMillis())
+                : Precondition.ABSENT;
+        if (!present.equals(check.read().condition())) {
+            verdicts.add(Verdict.CHANGED);
+            return null;
+        }
+        int slot = KeySlot.of(key);
+        EntryInfo evenExpired = state.store.describe(slot, key);
+        long since = evenExpired == null ? journal.absentSince(slot, key) : evenExpired.version();
+        verdicts.add(since <= check.since() ? Verdict.UNCHANGED : Verdict.EQUAL);
+        return null;
+    }
+
+    /** The caller compares the earliest expiry time of the range with the time of the answer. */
+    private @Nullable QueryResult checkRange(int slot, Precondition.OnRange range, long since) {
+        if (!state.owned.contains(slot)) {
+            return new QueryResult.WrongShard(state.epoch);
+        }
+        KeyInterval interval = KeyRanges.accessible(range.keys());
+        Blocker blocker = state.system.intents.blocker(slot, interval, false, now);
+        if (blocker != null) {
+            return new QueryResult.Blocked(blocker);
+        }
+        if (journal.isUnchanged(slot, interval, since)) {
+            verdicts.add(Verdict.UNCHANGED);
+        } else {
+            boolean equal = RangeConditions.holds(state.store, slot, range, state.store.logTimeMillis());
+            verdicts.add(equal ? Verdict.EQUAL : Verdict.CHANGED);
+        }
+        journal.followRanges(slot, version);
+        return null;
     }
 }

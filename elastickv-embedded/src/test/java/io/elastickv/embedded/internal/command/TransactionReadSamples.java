@@ -10,8 +10,35 @@ final class TransactionReadSamples {
     private TransactionReadSamples() {}
 
     static List<Encodable> all() {
+        KeyBounds bounds = new KeyBounds(b("a"), b("b"));
         return List.of(
                 new TransactionQuery.Observe(1, List.of(b("k")), true, false),
-                new TransactionAnswer.Observed(9, List.of(new TransactionAnswer.Observed.Seen(null, 8))));
+                new TransactionAnswer.Observed(9, List.of(new TransactionAnswer.Observed.Seen(null, 8))),
+                new TransactionQuery.Read(1, 2, List.of(b("k")), null, List.of(), TransactionQuery.Read.NO_VERSION, 0),
+                new TransactionQuery.Read(
+                        1,
+                        2,
+                        List.of(),
+                        new RangeQuery.Page(1, bounds, true, 3),
+                        List.of(
+                                new TransactionQuery.Check(new Command.Requirement(b("k"), Precondition.ABSENT), 4),
+                                new TransactionQuery.Check(
+                                        new Command.Requirement(
+                                                b("a"), new Precondition.RangeUnchanged(bounds, 2, 3, 4, 5)),
+                                        4)),
+                        6,
+                        7),
+                new TransactionAnswer.Found(
+                        9, 10, List.of(new TransactionAnswer.Observed.Seen(null, 8)), null, List.of(), null),
+                new TransactionAnswer.Found(
+                        9,
+                        10,
+                        List.of(),
+                        new RangePage(List.of(), b("a"), 1),
+                        List.of(TransactionAnswer.Verdict.values()),
+                        List.of(258)),
+                new TransactionAnswer.Divided(5),
+                new Command.AtomicBatch(
+                        List.of(new Command.Requirement(b("a"), new Precondition.RangeLocked(bounds))), List.of()));
     }
 }

@@ -1,0 +1,131 @@
+package io.elastickv.embedded.internal.shard;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records the recent changes of one replica, so that a transaction can check its reads without repeating them (ADR
+ * 0044). The journal starts with the first read of a transaction, and ends when transactions stop reading.
+ *
+ * <p>The journal is bounded and is not replicated. It may report a change that did not happen, which costs the
+ * transaction another request, but it never misses a change. Only the apply thread may use the journal.
+ */
+final class ChangeJournal {
+
+    /**
+     * The number of changes that are listed. Checking all reads of a transaction again is cheaper than a longer list.
+     */
+    static final int CAPACITY = 2_048;
+
+    /** The number of commands without a read of a transaction after which the journal ends. */
+    static final int IDLE_COMMANDS = 100_000;
+
+    private final long versionOffset;
+    private final int[] fingerprints = new int[CAPACITY];
+    private final long[] versions = new long[CAPACITY];
+    private final AbsentKeys absentKeys;
+    private final RangeChanges rangeChanges = new RangeChanges();
+
+    /** The position of the next change in the two arrays, which form a ring. */
+    private int next;
+
+    /** The ring contains all changes after this version. */
+    private long floor;
+
+    private long lastExpiryChange;
+    private long commandVersion;
+    private int idleCommands;
+
+    /**
+     * Starts a journal.
+     *
+     * @param version the version of the last applied command
+     * @param versionOffset the difference between a command's version and its log index
+     */
+    ChangeJournal(long version, long versionOffset) {
+        this.versionOffset = versionOffset;
+        this.floor = version;
+        this.lastExpiryChange = version;
+        this.absentKeys = new AbsentKeys(version);
+    }
+
+    /** Attributes the following changes to a command. Returns false if the journal is idle and should be dropped. */
+    boolean beginCommand(long index) {
+        commandVersion = index + versionOffset;
+        return ++idleCommands <= IDLE_COMMANDS;
+    }
+
+    void markUsed() {
+        idleCommands = 0;
+    }
+
+    /** Records a write lock. The transaction that holds the lock may commit before the key changes on this shard. */
+    void locked(byte[] key) {
+        append(Found.fingerprint(KeySlot.of(key), key));
+    }
+
+    void written(int slot, byte[] key) {
+        append(Found.fingerprint(slot, key));
+        rangeChanges.changed(slot, key, commandVersion);
+    }
+
+    void expiryChanged(int slot, byte[] key) {
+        written(slot, key);
+        lastExpiryChange = commandVersion;
+    }
+
+    void removed(int slot, byte[] key) {
+        written(slot, key);
+        absentKeys.removed(slot, key, commandVersion);
+    }
+
+    void removed(int slot, KeyInterval keys) {
+        append(Found.wholeSlot(slot));
+        rangeChanges.changed(slot, keys, commandVersion);
+        absentKeys.removed(slot, keys, commandVersion);
+    }
+
+    private void append(int fingerprint) {
+        floor = Math.max(floor, versions[next]);
+        fingerprints[next] = fingerprint;
+        versions[next] = commandVersion;
+        next = (next + 1) % CAPACITY;
+    }
+
+    /** Returns the fingerprints of the changes after a version, or null if the journal does not reach back so far. */
+    @Nullable
+    List<Integer> changesAfter(long version) {
+        if (version < floor) {
+            return null;
+        }
+        List<Integer> changes = new ArrayList<>();
+        for (int age = 1; age <= CAPACITY && versions[Math.floorMod(next - age, CAPACITY)] > version; age++) {
+            changes.add(fingerprints[Math.floorMod(next - age, CAPACITY)]);
+        }
+        return changes;
+    }
+
+    /** Returns a version after which no expiry time has been changed without a write. */
+    long lastExpiryChange() {
+        return lastExpiryChange;
+    }
+
+    /** Returns a version after which a key that is absent now has not been removed. */
+    long absentSince(int slot, byte[] key) {
+        return absentKeys.absentSince(slot, key);
+    }
+
+    /** Records the changed keys of a slot from now on, because a transaction has read a range of the slot. */
+    void followRanges(int slot, long presentVersion) {
+        rangeChanges.follow(slot, presentVersion);
+    }
+
+    /** Returns whether it is certain that no key in a range has changed after a version. */
+    boolean isUnchanged(int slot, KeyInterval keys, long version) {
+        return rangeChanges.isUnchanged(slot, keys, version);
+    }
+}
