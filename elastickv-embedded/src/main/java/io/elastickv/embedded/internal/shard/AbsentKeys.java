@@ -53,7 +53,7 @@ final class AbsentKeys {
     }
 
     private static long hash(int slot, byte[] key) {
-        return (long) Arrays.hashCode(key) * 0x9E3779B9L << Short.SIZE | slot;
+        return ((Arrays.hashCode(key) * 0x9E3779B9L) << Short.SIZE) | slot;
     }
 
     private static int bucket(long hash) {
