@@ -198,7 +198,7 @@ public sealed interface Query extends Encodable {
     }
 
     /** A query that names its slot explicitly. */
-    sealed interface OnSlot extends Query permits SlotQuery, RangeQuery {
+    sealed interface OnSlot extends Query permits SlotQuery, RangeQuery, KeyLockQuery {
         int slot();
     }
 
@@ -234,6 +234,8 @@ public sealed interface Query extends Encodable {
             case 15 -> RangeQuery.Count.read(in);
             case 16 -> RangeQuery.MapPage.read(in);
             case 17 -> RangeQuery.MapCount.read(in);
+            case 40 -> KeyLockQuery.Acquire.read(in);
+            case 41 -> KeyLockQuery.Release.read(in);
             default -> throw new MalformedMessageException("unknown query type " + type);
         };
     }

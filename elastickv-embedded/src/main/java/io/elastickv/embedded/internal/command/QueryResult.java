@@ -225,6 +225,25 @@ public sealed interface QueryResult extends Encodable {
         }
     }
 
+    /**
+     * The result of a {@link KeyLockQuery}.
+     *
+     * @param granted whether the attempt may continue; false after a release, or if the attempt has to yield
+     * @param contended whether another request was using one of the keys
+     */
+    record Locked(boolean granted, boolean contended) implements QueryResult {
+
+        @Override
+        public int type() {
+            return 40;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putBoolean(granted).putBoolean(contended);
+        }
+    }
+
     /** The result of a {@link Query.OnSlot}. */
     sealed interface OnSlot extends QueryResult permits SlotAnswer, RangePage {}
 
@@ -247,6 +266,7 @@ public sealed interface QueryResult extends Encodable {
             case 14, 18, 19, 20, 21 -> TransactionAnswer.read(type, in);
             case 15, 24, 25, 26, 27, 28 -> CoordinationAnswer.read(type, in);
             case 16 -> RangePage.read(in);
+            case 40 -> new Locked(in.getBoolean(), in.getBoolean());
             default -> throw new MalformedMessageException("unknown query result type " + type);
         };
     }

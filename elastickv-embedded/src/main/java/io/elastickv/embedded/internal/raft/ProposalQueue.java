@@ -34,6 +34,19 @@ final class ProposalQueue {
         waiting.add(new Proposed(payload, callback));
     }
 
+    /** Runs {@code task} when the newest proposal has ended, or immediately if no proposal is in progress. */
+    void afterAll(Runnable task) {
+        if (!waiting.isEmpty()) {
+            Proposed last = waiting.remove(waiting.size() - 1);
+            add(last.payload, ProposalBarrier.after(last.callback, task, answers));
+        } else if (!pending.isEmpty()) {
+            Pending last = pending.removeLast();
+            accepted(last.index, last.term, ProposalBarrier.after(last.callback, task, answers));
+        } else {
+            task.run();
+        }
+    }
+
     /** Passes the queued proposals to the core, and fails the proposals that the core rejects. */
     void submit(RaftCore core) {
         if (waiting.isEmpty()) {

@@ -276,6 +276,11 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         loop.markDirty(this);
     }
 
+    /** Runs {@code task} when the proposals that are in progress now have been applied or have failed. */
+    public void afterPendingProposals(Runnable task) {
+        proposals.afterAll(task);
+    }
+
     /**
      * Holds back proposals until {@link #thaw} is called, for at most {@code maxNanos}. {@code callback} is notified
      * once all earlier entries have been applied. Only a leader can be frozen, and only one freeze can be active at a
@@ -404,7 +409,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /** Returns whether the replica is running, which means that it has neither failed nor been closed. */
-    boolean serves() {
+    public boolean serves() {
         return !failed && !closed;
     }
 

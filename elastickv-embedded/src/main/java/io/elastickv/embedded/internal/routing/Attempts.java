@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
@@ -62,6 +63,12 @@ final class Attempts {
                 Status status,
                 @Nullable String hint,
                 @Nullable QueryResult result);
+
+        /** Called if the attempt has waited in the leader's queue for as long as its terms allowed. */
+        void onStillWaiting(ShardOperation operation, int attempt, long ticket);
+
+        /** Called if the leader has not proposed the command because the command's transaction has to yield. */
+        void onConflict(ShardOperation.Write write, int attempt, Blocker blocker);
     }
 
     private final String self;
@@ -117,7 +124,22 @@ final class Attempts {
         write.asked = null;
         boolean maybeHere = leader == null ? !goesRound(write) : leader.equals(self);
         if (endpoint != null && maybeHere) {
-            endpoint.write(envelope, new ProposalCallback() {
+            endpoint.write(envelope, write.command, termsOf(write, true), new ShardEndpoint.WriteReply() {
+                @Override
+                public boolean reserveMemory() {
+                    return true; // The admission already counts the commands of this node.
+                }
+
+                @Override
+                public void stillWaiting(long ticket) {
+                    outcomes.onStillWaiting(write, attempt, ticket);
+                }
+
+                @Override
+                public void conflicted(Blocker blocker) {
+                    outcomes.onConflict(write, attempt, blocker);
+                }
+
                 @Override
                 public void applied(Object result) {
                     outcomes.onWriteAnswer(write, attempt, Status.OK, null, (CommandResult) result);
@@ -142,11 +164,15 @@ final class Attempts {
         // Whoever is asked because no leader is known had better say who leads: then the next command goes there.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
-        byte[] request =
-                RouterProtocol.request(route.id(), slotOf(write), relayed ? RouterProtocol.FLAG_RELAY : 0, envelope);
-        calls.call(target, RpcMethods.WRITE, request, timeoutNanos, new Answer(target) {
+        byte[] request = RouterProtocol.request(
+                route.id(), slotOf(write), relayed ? RouterProtocol.FLAG_RELAY : 0, termsOf(write, false), envelope);
+        calls.call(target, RpcMethods.WRITE, request, timeoutNanos, new Answer(write, target) {
             @Override
             void onResponse(Response response) {
+                if (response.status() == Status.CONFLICT) {
+                    outcomes.onConflict(write, attempt, RouterProtocol.decodeBlocker(response.body()));
+                    return;
+                }
                 CommandResult result = response.status() == Status.OK ? ResultCodec.decode(response.body()) : null;
                 outcomes.onWriteAnswer(write, attempt, response.status(), response.leader(), result);
             }
@@ -167,11 +193,16 @@ final class Attempts {
         boolean serves = endpoint != null
                 && !endpoint.group().status().failed()
                 && !endpoint.group().status().stateLost(); // it has nothing, until it gets a state
-        String reader = read.attemptsHere == 1 ? preferredReader(read) : null;
+        String reader = read.atLeader ? reachableLeader() : read.attemptsHere == 1 ? preferredReader(read) : null;
         read.asked = null;
         boolean here = reader == null ? read.anyStaleness() || !goesRound(read) : reader.equals(self);
         if (endpoint != null && serves && here) {
-            ShardEndpoint.QueryReply reply = new ShardEndpoint.QueryReply() {
+            ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
+                @Override
+                public void stillWaiting(long ticket) {
+                    outcomes.onStillWaiting(read, attempt, ticket);
+                }
+
                 @Override
                 public void answered(QueryResult result) {
                     onLoop(() -> outcomes.onReadAnswer(read, attempt, Status.OK, null, result));
@@ -185,7 +216,7 @@ final class Attempts {
             if (freshEnough(read, endpoint)) {
                 endpoint.queryLocally(read.query, reply);
             } else {
-                endpoint.query(read.query, reply);
+                endpoint.query(read.query, termsOf(read, true), reply);
             }
             return;
         }
@@ -193,6 +224,7 @@ final class Attempts {
         String target;
         if (reader != null && !reader.equals(self)) {
             target = reader;
+            read.asked = read.atLeader ? target : null;
         } else {
             target = leaderOrNext(leader, read);
             read.asked = target;
@@ -201,8 +233,9 @@ final class Attempts {
                 route.id(),
                 slotOf(read),
                 read.anyStaleness() ? RouterProtocol.FLAG_LOCAL : 0,
+                termsOf(read, false),
                 QueryCodec.encode(read.query));
-        calls.call(target, RpcMethods.READ, request, timeoutNanos, new Answer(target) {
+        calls.call(target, RpcMethods.READ, request, timeoutNanos, new Answer(read, target) {
             @Override
             void onResponse(Response response) {
                 QueryResult result = response.status() == Status.OK ? QueryCodec.decodeResult(response.body()) : null;
@@ -215,6 +248,13 @@ final class Attempts {
                 outcomes.onReadAnswer(read, attempt, statusOf(failure), null, null);
             }
         });
+    }
+
+    private WaitTerms termsOf(ShardOperation operation, boolean local) {
+        boolean needsLog = operation instanceof ShardOperation.Write write && write.needsResultFromLog;
+        return (local || operation.leadersQueue) && !needsLog
+                ? WaitTerms.of(operation, loop.nowNanos())
+                : WaitTerms.UNSTATED;
     }
 
     /**
@@ -250,11 +290,12 @@ final class Attempts {
 
     /** A long poll waits at the leader: a follower of a quiet shard hears of a commit tens of milliseconds later. */
     private @Nullable String preferredReader(ShardOperation.Read read) {
-        if (!LongPoll.mayWait(read.query)) {
-            return readerOfRelieved(read);
-        }
+        return LongPoll.mayWait(read.query) ? reachableLeader() : readerOfRelieved(read);
+    }
+
+    private @Nullable String reachableLeader() {
         String leader = route.leader();
-        return leader != null && calls.reaches(leader) ? leader : null;
+        return leader != null && (leader.equals(self) || calls.reaches(leader)) ? leader : null;
     }
 
     private @Nullable String readerOfRelieved(ShardOperation.Read read) {
@@ -326,9 +367,13 @@ final class Attempts {
     /** An RPC's end, brought to the loop. */
     private abstract class Answer implements RpcCallback {
 
+        private final ShardOperation operation;
+        private final int attempt;
         private final String target;
 
-        Answer(String target) {
+        Answer(ShardOperation operation, String target) {
+            this.operation = operation;
+            this.attempt = operation.currentAttempt;
             this.target = target;
         }
 
@@ -355,7 +400,10 @@ final class Attempts {
             }
             loop.executeUnlessEnded(() -> {
                 Status status = response.status();
-                boolean served = status == Status.OK || status == Status.WRONG_SHARD;
+                boolean served = status == Status.OK
+                        || status == Status.WRONG_SHARD
+                        || status == Status.WAITING
+                        || status == Status.CONFLICT;
                 if (status == Status.NOT_HERE || (response.leader() == null && !served)) {
                     forgetLeader(target);
                 }
@@ -363,7 +411,11 @@ final class Attempts {
                     route.learn(response.term(), response.leader());
                 }
                 try {
-                    onResponse(response);
+                    if (status == Status.WAITING) {
+                        outcomes.onStillWaiting(operation, attempt, RouterProtocol.decodeTicket(response.body()));
+                    } else {
+                        onResponse(response);
+                    }
                 } catch (MalformedMessageException e) {
                     LOG.warn(
                             "{}: cannot decode a result from node {}: {}",

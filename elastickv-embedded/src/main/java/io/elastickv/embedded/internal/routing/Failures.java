@@ -4,6 +4,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
@@ -46,7 +47,14 @@ public final class Failures {
                 }
             }
             case NOT_HERE -> operation.lastProblem = "the request reached a node that has no replica";
-            case FAILED, MALFORMED, OK, WRONG_SHARD -> {
+            case WAITING -> {
+                // For a transaction, running out of time in the queue for its key locks is contention.
+                operation.overloaded =
+                        operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery;
+                operation.lastProblem = "a key is locked by a transaction that was not committed or aborted in time;"
+                        + " check that all shards are available, and retry";
+            }
+            case FAILED, MALFORMED, OK, WRONG_SHARD, CONFLICT -> {
                 // lastProblem was set where it is known, or the replica here has failed.
             }
         }

@@ -4,10 +4,12 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -63,11 +65,16 @@ public final class Requests {
         return router.admission().maxBytes();
     }
 
+    /** Reserves room for a call of several commands, and completes with the action that releases the room. */
+    public void reserve(int bytes, long deadlineNanos, Completion<Runnable> completion) {
+        Reservation.take(router, patient, bytes, deadlineNanos, completion);
+    }
+
     /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
     public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
         new BlockedRequests<>(
-                        router,
+                        scheduler(),
                         deadlineNanos,
                         own,
                         told -> writeOnce(slot, command, bytes, deadlineNanos, told),
@@ -75,13 +82,8 @@ public final class Requests {
                 .send();
     }
 
-    /** Calls {@code send}, and calls it again for as long as a transaction blocks the request. */
-    public <R> void repeatWhileBlocked(long deadlineNanos, Consumer<Completion<R>> send, Completion<R> completion) {
-        new BlockedRequests<>(router, deadlineNanos, null, send, completion).send();
-    }
-
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
-    public void writeOnce(
+    private void writeOnce(
             int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         ShardRoute owner = openTable().ofSlot(slot);
         OverloadedException refusal = router.fullNodes().refusal(owner, command);
@@ -103,7 +105,7 @@ public final class Requests {
             long deadlineNanos,
             Completion<QueryResult> completion) {
         new BlockedRequests<>(
-                        router,
+                        scheduler(),
                         deadlineNanos,
                         null,
                         told -> readOnce(slot, query, consistency, deadlineNanos, told),
@@ -112,7 +114,7 @@ public final class Requests {
     }
 
     /** Like {@link #read}, but the result may be {@link QueryResult.Blocked}. */
-    public void readOnce(
+    private void readOnce(
             int slot,
             Query query,
             ReadConsistency consistency,
@@ -124,7 +126,9 @@ public final class Requests {
                 slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
-            submit(client, read, LongPoll.mayWait(query) ? Router.ALWAYS_ADMITTED : 0);
+            // A request that waits for others must not occupy the room that those others need to finish.
+            boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
+            submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
             return;
         }
         local.queryLocally(query, new ShardEndpoint.QueryReply() {
@@ -162,11 +166,12 @@ public final class Requests {
                 new ShardOperation.Read(
                         ShardOperation.NO_SLOT, dividedBy, query, 0, scheduler().nanoTime(), deadlineNanos, told),
                 0);
-        repeatWhileBlocked(deadlineNanos, send, completion);
+        new BlockedRequests<>(scheduler(), deadlineNanos, null, send, completion).send();
     }
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         operation.patient = patient;
+        operation.leadersQueue = router.isActive(ClusterVersion.THIRD);
         router.submit(client, operation, bytes);
     }
 

@@ -7,6 +7,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -17,8 +18,11 @@ import org.jspecify.annotations.Nullable;
  * The bytes of forwarded operations.
  *
  * <pre>
- * request    version u8 = 2 | shard i32 | slot u16 (65535: none) | flags u8 | body (an envelope or a query, to the end)
- * response   version u8 = 2 | status u8 | term i64 | leader | body (a result; claims after WRONG_SHARD and NOT_HERE)
+ * request    version u8 = 2 | shard i32 | slot u16 (65535: none) | flags u8 | terms (only with FLAG_TERMS)
+ *                            | body (an envelope or a query, to the end)
+ * terms      wait in milliseconds u16 | ticket i64
+ * response   version u8 = 2 | status u8 | term i64 | leader | body (a result; claims after WRONG_SHARD and NOT_HERE;
+ *                            a ticket i64 after WAITING; a blocker after CONFLICT)
  * claims     count u8 | each: shard i32 | epoch i64 | term i64 | leader
  *                             | ranges u16 | each: first u16, last u16 | replicas u8 | each: name
  * leader     a name, or 255: none
@@ -31,6 +35,9 @@ final class RouterProtocol {
     static final int FLAG_LOCAL = 1;
     /** Request flag of a command: hand it on to the leader if that is somebody else, whom the asker does not reach. */
     static final int FLAG_RELAY = 2;
+
+    /** Request flag: the request contains {@link WaitTerms}. Requires the third cluster version. */
+    private static final int FLAG_TERMS = 4;
 
     static final byte[] NO_BODY = new byte[0];
 
@@ -59,7 +66,11 @@ final class RouterProtocol {
         /** Not proposed: the node has no replica of the shard, or none that may serve yet. */
         NOT_HERE(6),
         /** Had no effect: the shard does not own the slot. */
-        WRONG_SHARD(7);
+        WRONG_SHARD(7),
+        /** Not proposed: the request is still waiting in the leader's queue. Sent only for a request with terms. */
+        WAITING(8),
+        /** Not proposed: the command's transaction has to yield. Sent only for a request with terms. */
+        CONFLICT(9);
 
         private static final Status[] BY_CODE = values();
         private final int code;
@@ -86,7 +97,7 @@ final class RouterProtocol {
 
     /** A request, decoded; the body is a copy. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Request(int shard, int slot, int flags, byte[] body) {}
+    record Request(int shard, int slot, int flags, WaitTerms terms, byte[] body) {}
 
     /** A response, decoded; the body is a copy. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -99,8 +110,18 @@ final class RouterProtocol {
 
     /** Encodes a request; {@code slot} is what it is about, or {@link #NO_SLOT}. */
     static byte[] request(int shard, int slot, int flags, byte[] body) {
-        return ByteWriter.encode(out ->
-                out.putByte(VERSION).putInt(shard).putShort(slot).putByte(flags).putRaw(body));
+        return request(shard, slot, flags, WaitTerms.UNSTATED, body);
+    }
+
+    /** Encodes a request that may wait in the leader's queue on the given terms. */
+    static byte[] request(int shard, int slot, int flags, WaitTerms terms, byte[] body) {
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION).putInt(shard).putShort(slot).putByte(terms.stated() ? flags | FLAG_TERMS : flags);
+            if (terms.stated()) {
+                out.putShort(terms.waitMillis()).putLong(terms.ticket());
+            }
+            out.putRaw(body);
+        });
     }
 
     /**
@@ -115,7 +136,11 @@ final class RouterProtocol {
             if (slot != NO_SLOT && slot >= KeySlot.COUNT) {
                 throw new MalformedMessageException("invalid slot " + slot);
             }
-            return new Request(shard, slot, in.getByte(), in.getRest());
+            int flags = in.getByte();
+            WaitTerms terms = (flags & FLAG_TERMS) == 0
+                    ? WaitTerms.UNSTATED
+                    : new WaitTerms(Math.min(in.getShort(), WaitTerms.MAX_WAIT_MILLIS), in.getLong(), true);
+            return new Request(shard, slot, flags & ~FLAG_TERMS, terms, in.getRest());
         });
     }
 
@@ -130,6 +155,26 @@ final class RouterProtocol {
             out.putByte(VERSION).putByte(status.code).putLong(term);
             out.putRaw(name).putRaw(body);
         });
+    }
+
+    /** Encodes the response for a request that is still waiting. */
+    static byte[] waiting(long ticket) {
+        return response(Status.WAITING, 0, null, ByteWriter.encode(out -> out.putLong(ticket)));
+    }
+
+    /** Encodes the response for a command whose transaction has to yield. */
+    static byte[] conflict(Blocker blocker) {
+        return response(Status.CONFLICT, 0, null, ByteWriter.encode(blocker));
+    }
+
+    /** Decodes the body of a {@link Status#WAITING} response. */
+    static long decodeTicket(byte[] body) {
+        return ByteReader.decode("ticket", body, ByteReader::getLong);
+    }
+
+    /** Decodes the body of a {@link Status#CONFLICT} response. */
+    static Blocker decodeBlocker(byte[] body) {
+        return ByteReader.decode("blocker", body, Blocker::read);
     }
 
     /** Encodes claims, as the body of a response; of too many the first. */

@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
@@ -43,12 +45,15 @@ final class RouterServer {
     private final AtomicBoolean registered = new AtomicBoolean();
     /** What the commands hold that are being served. */
     private final ByteBound room;
+    /** Bounds the commands that wait for locks. They must not use up the room for the commands that release locks. */
+    private final ByteBound waitingRoom;
 
     RouterServer(String self, Router router, Attempts.Calls calls, long maxBytes) {
         this.self = self;
         this.router = router;
         this.calls = calls;
         this.room = new ByteBound(maxBytes);
+        this.waitingRoom = new ByteBound(maxBytes);
     }
 
     /** Answers from now on; idempotent. */
@@ -86,6 +91,7 @@ final class RouterServer {
         private final Responder responder;
         private final int bytes;
         private final AtomicBoolean ended = new AtomicBoolean();
+        private ByteBound bound = room;
 
         Served(Responder responder, int bytes) {
             this.responder = responder;
@@ -94,8 +100,18 @@ final class RouterServer {
 
         void ended() {
             if (ended.compareAndSet(false, true)) {
-                room.giveBack(bytes);
+                bound.giveBack(bytes);
             }
+        }
+
+        /** Moves the command to the waiting room, and returns whether the command fits. Call it at most once. */
+        boolean startWaiting() {
+            if (!waitingRoom.take(bytes)) {
+                return false;
+            }
+            room.giveBack(bytes);
+            bound = waitingRoom;
+            return true;
         }
 
         @Override
@@ -117,10 +133,11 @@ final class RouterServer {
         if (request == null || client == null) {
             return;
         }
+        Command command;
         try {
             // An entry that cannot be read would end every replica that applies it, again after each restart. Damage is
             // not to be expected from a node, but commands of a newer version are.
-            CommandCodec.decode(request.body());
+            command = CommandCodec.decode(request.body()).command();
         } catch (MalformedMessageException e) {
             malformed(from, responder, e);
             return;
@@ -129,7 +146,7 @@ final class RouterServer {
         client.loop().execute(() -> {
             try {
                 if (!relay(from, request, route, responder)) {
-                    propose(request, client, responder);
+                    propose(request, command, client, responder);
                 }
             } catch (RuntimeException | Error e) {
                 responder.ended();
@@ -138,14 +155,29 @@ final class RouterServer {
         });
     }
 
-    private void propose(Request request, ShardClient client, Served responder) {
+    private void propose(Request request, Command command, ShardClient client, Served responder) {
         ShardRoute route = client.route();
         ShardEndpoint endpoint = client.local();
         if (endpoint == null) {
             notHere(request, route, responder);
             return;
         }
-        endpoint.write(request.body(), new ProposalCallback() {
+        endpoint.write(request.body(), command, request.terms(), new ShardEndpoint.WriteReply() {
+            @Override
+            public boolean reserveMemory() {
+                return responder.startWaiting();
+            }
+
+            @Override
+            public void stillWaiting(long ticket) {
+                responder.reply(RouterProtocol.waiting(ticket));
+            }
+
+            @Override
+            public void conflicted(Blocker blocker) {
+                responder.reply(RouterProtocol.conflict(blocker));
+            }
+
             @Override
             public void applied(Object result) {
                 responder.ended(); // first, as there may be no memory for the answer
@@ -183,7 +215,7 @@ final class RouterServer {
             return false;
         }
         // Without the flag: it goes on once at most.
-        byte[] command = RouterProtocol.request(request.shard(), request.slot(), 0, request.body());
+        byte[] command = RouterProtocol.request(request.shard(), request.slot(), 0, request.terms(), request.body());
         calls.call(leader, RpcMethods.WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
@@ -223,7 +255,12 @@ final class RouterServer {
             return;
         }
         ShardRoute route = client.route();
-        ShardEndpoint.QueryReply reply = new ShardEndpoint.QueryReply() {
+        ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
+            @Override
+            public void stillWaiting(long ticket) {
+                responder.reply(RouterProtocol.waiting(ticket));
+            }
+
             @Override
             public void answered(QueryResult result) {
                 if (result instanceof QueryResult.WrongShard) {
@@ -252,7 +289,7 @@ final class RouterServer {
             } else if ((request.flags() & RouterProtocol.FLAG_LOCAL) != 0) {
                 endpoint.queryLocally(query, reply);
             } else {
-                endpoint.query(query, reply);
+                endpoint.query(query, request.terms(), reply);
             }
         });
     }

@@ -5,9 +5,11 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
@@ -32,6 +34,14 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     private static final Logger LOG = LoggerFactory.getLogger(ShardClient.class);
     private static final byte[] NO_ENVELOPE = {};
     private static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
+
+    /**
+     * The pause between the attempts of a large write that waits for a lock, in which other large writes can be sent.
+     */
+    private static final long LARGE_WRITE_PAUSE_NANOS = 20_000_000L;
+
+    /** After this many failed attempts to reach the leader, a transaction continues without its key locks. */
+    private static final int KEY_LOCK_ATTEMPTS = 6;
 
     private final String self;
     private final ShardRoute route;
@@ -107,6 +117,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         operation.holder = this;
         operation.attemptsHere = 0;
         operation.misses = 0;
+        operation.ticket = WaitTerms.NO_TICKET;
         underway.add(operation);
         if (retired && isDivided(operation)) {
             divideAnew((ShardOperation.Read) operation);
@@ -309,6 +320,39 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
+    @Override
+    public void onStillWaiting(ShardOperation operation, int attempt, long ticket) {
+        if (!isStillAt(operation, attempt)) {
+            return;
+        }
+        operation.attemptPending = false;
+        operation.attemptsHere = 0;
+        operation.ticket = ticket;
+        failures.note(operation, Status.WAITING, attempts.lastAsked());
+        if (ticket == WaitTerms.NO_TICKET) {
+            // Another attempt might not be answered before the deadline, which would make the outcome unknown.
+            retryIn(operation, operation.deadlineNanos - loop.nowNanos());
+        } else {
+            boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
+            retryIn(operation, large ? LARGE_WRITE_PAUSE_NANOS : 0);
+        }
+    }
+
+    @Override
+    public void onConflict(ShardOperation.Write write, int attempt, Blocker blocker) {
+        if (!isStillAt(write, attempt)) {
+            return;
+        }
+        write.attemptPending = false;
+        if (write.maybeApplied) {
+            write.needsResultFromLog = true;
+            attempt(write);
+        } else {
+            finish(write);
+            succeed(write, write.completion, new CommandResult.Blocked(blocker));
+        }
+    }
+
     /** The shard has forgotten our session, or never knew it. */
     private void onSessionUnknown(ShardOperation.Write write) {
         session.unknown(write.sessionId);
@@ -340,8 +384,14 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         read.attemptPending = false;
         if (misses) {
             onWrongShard(read);
+        } else if (result == null && read.query instanceof KeyLockQuery && read.attemptsHere >= KEY_LOCK_ATTEMPTS) {
+            finish(read);
+            succeed(read, read.completion, new QueryResult.Locked(true, true));
         } else if (result == null) {
             retry(read, status, hint);
+        } else if (result instanceof QueryResult.Blocked && !read.atLeader) {
+            read.atLeader = true;
+            attempt(read);
         } else if (result instanceof QueryResult.NeedsTime needsTime) {
             advanceTime(read, needsTime.millis());
         } else {
@@ -398,8 +448,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                 }));
     }
 
-    private boolean isStillAt(ShardOperation.Read read, int attempt) {
-        return read.holder == this && !read.done && read.currentAttempt == attempt;
+    private boolean isStillAt(ShardOperation operation, int attempt) {
+        return operation.holder == this && !operation.done && operation.currentAttempt == attempt;
     }
 
     private void retry(ShardOperation operation, Status status, @Nullable String hint) {

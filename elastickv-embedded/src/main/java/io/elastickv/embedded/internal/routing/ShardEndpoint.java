@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
@@ -41,10 +42,29 @@ public final class ShardEndpoint {
         void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint);
     }
 
+    /** Receives the outcome of a query that may wait in the leader's lock table. */
+    interface ReadReply extends QueryReply {
+        /** Called on the event loop if the query has waited for as long as its terms allow. */
+        void stillWaiting(long ticket);
+    }
+
+    /** Receives the outcome of a command that may wait in the leader's lock table. Called on the event loop. */
+    interface WriteReply extends ProposalCallback {
+        /** Called before the command starts to wait. Returns false if there is no memory for a waiting command. */
+        boolean reserveMemory();
+
+        /** Called if the command was not proposed, and has waited for as long as its terms allow. */
+        void stillWaiting(long ticket);
+
+        /** Called if the command was not proposed, because its transaction has to yield. */
+        void conflicted(Blocker blocker);
+    }
+
     private final ReplicaGroup group;
     private final ShardStateMachine stateMachine;
     private final Executor readers;
     private final KeyRelief relief;
+    private final LeaderQueue queue;
 
     /**
      * Makes the service.
@@ -56,6 +76,7 @@ public final class ShardEndpoint {
         this.stateMachine = stateMachine;
         this.readers = readers;
         this.relief = new KeyRelief(stateMachine.meter()::lastReading);
+        this.queue = new LeaderQueue(group, stateMachine);
     }
 
     /** The replica. */
@@ -76,43 +97,91 @@ public final class ShardEndpoint {
         return relief.keys();
     }
 
-    /** Proposes a command; {@code envelope} passes to the log. The result given to the callback is a CommandResult. */
-    public void write(byte[] envelope, ProposalCallback callback) {
-        boolean restricted =
-                !relief.isEmpty() || !stateMachine.system().reservations.isEmpty();
-        if (restricted && group.status().role() == Role.LEADER && !admits(envelope)) {
-            callback.notProposed(ProposalCallback.Refusal.OVERLOADED, null);
-            return;
-        }
-        CommandCodec.stampTime(envelope, group.clockMillis());
-        group.propose(envelope, callback);
+    /** Returns the number of requests that wait in the lock table. */
+    public int waitingRequests() {
+        return queue.waiting();
     }
 
-    private boolean admits(byte[] envelope) {
-        Command command = CommandCodec.decode(envelope).command();
-        return !stateMachine.system().reservations.delays(command, group.clockMillis())
-                && (relief.isEmpty() || relief.admits(command, group.loop().nowNanos()));
+    /**
+     * Proposes one of the node's own commands, which never waits for locks. The log takes ownership of
+     * {@code envelope}. The callback's result is a {@code CommandResult}.
+     */
+    public void write(byte[] envelope, ProposalCallback callback) {
+        queue.propose(envelope, callback);
+    }
+
+    /** Proposes a client's command as soon as nothing conflicts with it. {@code envelope} contains the command. */
+    void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
+        boolean throttled = !relief.isEmpty()
+                && terms.ticket() == WaitTerms.NO_TICKET
+                && group.status().role() == Role.LEADER
+                && !relief.admits(command, group.loop().nowNanos());
+        if (throttled) {
+            reply.notProposed(ProposalCallback.Refusal.OVERLOADED, null);
+        } else {
+            queue.write(envelope, command, terms, reply);
+        }
     }
 
     /** Answers {@code query} with a state that contains everything acknowledged before this call. */
-    void query(Query query, QueryReply reply) {
-        group.read(new ReadCallback() {
-            @Override
-            public void ready(long leaderWallMillis) {
-                Supplier<QueryResult> work = () -> stateMachine.query(query, leaderWallMillis);
-                run(
-                        query,
-                        work,
-                        LongPoll.mayWait(query)
-                                ? new LongPoll(group.loop(), stateMachine, query, reply, () -> answer(work, reply))
-                                : reply);
-            }
+    void query(Query query, WaitTerms terms, ReadReply reply) {
+        if (query instanceof KeyLockQuery locks) {
+            queue.lock(locks, terms, reply);
+        } else {
+            group.read(new LinearizableRead(query, terms, reply));
+        }
+    }
 
-            @Override
-            public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                reply.refused(reason, leaderHint);
+    /** Runs a query once the replica has reached the read index, and lets the query wait if an intent blocks it. */
+    private final class LinearizableRead implements ReadCallback, QueryReply {
+        private final Query query;
+        private final WaitTerms terms;
+        private final ReadReply reply;
+
+        LinearizableRead(Query query, WaitTerms terms, ReadReply reply) {
+            this.query = query;
+            this.terms = terms;
+            this.reply = reply;
+        }
+
+        @Override
+        public void ready(long leaderWallMillis) {
+            Supplier<QueryResult> work = () -> stateMachine.query(query, leaderWallMillis);
+            run(
+                    query,
+                    work,
+                    LongPoll.mayWait(query)
+                            ? new LongPoll(group.loop(), stateMachine, query, reply, () -> answer(work, reply))
+                            : this);
+        }
+
+        @Override
+        public void answered(QueryResult result) {
+            if (result instanceof QueryResult.Blocked blocked) {
+                group.loop().executeUnlessEnded(() -> queue.awaitIntent(query, blocked, terms, reply, this::runAgain));
+                return;
             }
-        });
+            if (terms.ticket() != WaitTerms.NO_TICKET) {
+                group.loop().executeUnlessEnded(() -> queue.leave(terms.ticket()));
+            }
+            reply.answered(result);
+        }
+
+        /** The state only moves forward, so the query needs no new read index. */
+        private void runAgain(QueryReply next) {
+            long nowMillis = group.clockMillis();
+            run(query, () -> stateMachine.query(query, nowMillis), next);
+        }
+
+        @Override
+        public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+            reply.refused(reason, leaderHint);
+        }
+
+        @Override
+        public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+            reply.refused(reason, leaderHint);
+        }
     }
 
     /** Answers {@code query} with the state as it is; on any thread. */

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,11 @@ abstract class ShardOperation {
     /** What the last failed attempt said, for the message of the final error; empty if there was none. */
     String lastProblem = "";
 
+    /** Whether every node understands {@link WaitTerms}. */
+    boolean leadersQueue;
+    /** The place in the leader's queue that the next attempt takes over. */
+    long ticket = WaitTerms.NO_TICKET;
+
     ShardOperation(int slot, long startNanos, long deadlineNanos) {
         this.slot = slot;
         this.startNanos = startNanos;
@@ -79,6 +85,8 @@ abstract class ShardOperation {
         long sequence;
         /** Whether an attempt ended, or is, in a way that leaves open whether the command takes effect. */
         boolean maybeApplied;
+        /** Whether only the log may report a conflict, because an earlier attempt may have been applied. */
+        boolean needsResultFromLog;
         /** What it holds as a large command that is being sent; 0 for others. */
         int sendingBytes;
         /** In whose session it is; it may be elsewhere itself. */
@@ -114,6 +122,8 @@ abstract class ShardOperation {
         final @Nullable RouteTable dividedBy;
 
         final Completion<QueryResult> completion;
+        /** Whether to ask the leader, because the query needs the leader's lock table. */
+        boolean atLeader;
 
         Read(
                 int slot,
@@ -126,6 +136,7 @@ abstract class ShardOperation {
             super(slot, startNanos, deadlineNanos);
             this.dividedBy = dividedBy;
             this.query = query;
+            this.atLeader = query instanceof KeyLockQuery;
             this.maxStalenessNanos = maxStalenessNanos;
             this.completion = completion;
         }

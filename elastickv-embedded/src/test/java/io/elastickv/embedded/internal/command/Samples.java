@@ -198,7 +198,9 @@ final class Samples {
                 rangeQueries().get(0),
                 rangeQueries().get(1),
                 rangeQueries().get(2),
-                rangeQueries().get(3));
+                rangeQueries().get(3),
+                new KeyLockQuery.Acquire(5, ID, List.of(b("a")), List.of(b("b")), true),
+                new KeyLockQuery.Release(5, ID));
     }
 
     static List<QueryResult> queryResults() {
@@ -221,6 +223,7 @@ final class Samples {
                 new QueryResult.Counted(70_000, 16383),
                 new QueryResult.NeedsTime(1_000),
                 new QueryResult.Blocked(new Blocker(ID, 5, true)),
+                new QueryResult.Locked(true, false),
                 new SlotAnswer.Entries(2, piece().entries(), 16_384, b("")),
                 new SlotAnswer.Changes(
                         SlotAnswer.Changes.Status.NEWS,

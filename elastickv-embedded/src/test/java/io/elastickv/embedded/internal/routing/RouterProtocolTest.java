@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
@@ -28,6 +30,24 @@ class RouterProtocolTest {
     }
 
     @Test
+    void waitTermsAndTheAnswersOfTheLockTableKeepTheirBytes() {
+        WaitTerms terms = new WaitTerms(1_000, 7, true);
+        byte[] bytes = RouterProtocol.request(1, 2, RouterProtocol.FLAG_RELAY, terms, new byte[] {9});
+        assertThat(HEX.formatHex(bytes))
+                .isEqualTo("02" + "00000001" + "0002" + "06" + "03e8" + "0000000000000007" + "09");
+        Request request = RouterProtocol.decodeRequest(ByteBuffer.wrap(bytes));
+        assertThat(request.terms()).isEqualTo(terms);
+        assertThat(request.flags()).isEqualTo(RouterProtocol.FLAG_RELAY);
+        assertThat(request.body()).containsExactly(9);
+
+        assertThat(HEX.formatHex(RouterProtocol.waiting(7)))
+                .isEqualTo("02" + "08" + "0000000000000000" + "ff" + "0000000000000007");
+        assertThat(HEX.formatHex(RouterProtocol.conflict(new Blocker(new TransactionId(1, 2, 3, 4), 5, false))))
+                .isEqualTo("02" + "09" + "0000000000000000" + "ff" + "0000000000000001" + "0000000000000002" + "03"
+                        + "0000000000000004" + "05" + "00");
+    }
+
+    @Test
     void theBytesOfAResponseStay() {
         assertThat(HEX.formatHex(RouterProtocol.response(Status.NOT_LEADER, 5, "n1", RouterProtocol.NO_BODY)))
                 .isEqualTo("02" + "01" + "0000000000000005" + "02" + "6e31");
@@ -48,7 +68,9 @@ class RouterProtocolTest {
                         Status.UNKNOWN,
                         Status.MALFORMED,
                         Status.NOT_HERE,
-                        Status.WRONG_SHARD);
+                        Status.WRONG_SHARD,
+                        Status.WAITING,
+                        Status.CONFLICT);
         assertThat(RpcMethods.WRITE).isEqualTo(16);
         assertThat(RpcMethods.READ).isEqualTo(17);
         for (Refusal refusal : Refusal.values()) {
@@ -159,8 +181,9 @@ class RouterProtocolTest {
                 assertThat(expected).as("seed %d", seed).hasMessageMatching("(?s).*(response|version).*");
             }
             try {
-                assertThat(RouterProtocol.decodeRequest(ByteBuffer.wrap(bytes)).body())
-                        .hasSize(bytes.length - 8);
+                Request request = RouterProtocol.decodeRequest(ByteBuffer.wrap(bytes));
+                assertThat(request.body())
+                        .hasSize(bytes.length - (request.terms().stated() ? 18 : 8));
             } catch (IllegalArgumentException expected) {
                 assertThat(expected).as("seed %d", seed).hasMessageMatching("(?s).*(request|version).*");
             }

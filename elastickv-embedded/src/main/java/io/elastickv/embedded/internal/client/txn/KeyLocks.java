@@ -1,20 +1,37 @@
 package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.KeyLockCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The locks that one attempt of a transaction takes before it reads. The locks only keep writers away. Reads and the
- * commit still validate the keys, so a lost lock costs at most a retry. Only one thread at a time may use an instance.
+ * commit still validate the keys, so a lost lock costs at most a retry.
+ *
+ * <p>The locks live in the memory of the shards' leaders and lapse after less than two seconds (ADR 0042). While
+ * cluster version 2 is active, they are intents instead. Calls of {@link #lock} must not overlap.
  */
 final class KeyLocks implements AutoCloseable {
 
@@ -25,32 +42,160 @@ final class KeyLocks implements AutoCloseable {
         UPDATE
     }
 
+    private record Lock(Bytes key, Purpose purpose) {}
+
+    /** A release that takes longer is pointless, because the locks lapse. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Store store;
     private final Coordinator coordinator;
-    private final List<TwoPhaseCommit> locks = new ArrayList<>();
+    private final long deadlineNanos;
+    private final Map<Bytes, Purpose> requested = new HashMap<>();
+    private volatile boolean contended;
+
+    // The remaining fields are guarded by this object's monitor, because a closing node releases the locks too.
+
+    /** The slot ranges of the shards in which the attempt may hold locks, by first slot. */
+    private final NavigableMap<Integer, SlotRange> shards = new TreeMap<>();
+
+    private final List<TwoPhaseCommit> intents = new ArrayList<>();
+    private @Nullable Runnable cancelOnClose;
 
     KeyLocks(Store store, Coordinator coordinator, long deadlineNanos) {
+        this.store = store.direct();
         this.coordinator = coordinator;
+        this.deadlineNanos = deadlineNanos;
     }
 
-    /** Locks at least one key until {@link #close}. The result is false if the attempt must give way to another. */
-    CompletableFuture<Boolean> lock(Collection<Bytes> keys, Purpose purpose) {
-        SlotBatches batches = new SlotBatches();
+    /**
+     * Locks keys until the attempt commits or {@link #close} is called. The first call waits for its turn in one shard
+     * after the other. A later call may be unable to wait without the risk of a deadlock.
+     *
+     * @param isOnlyRead selects the keys that are locked for {@link Purpose#READ}
+     * @return a future that completes on an event loop, with false if the attempt must yield to another transaction
+     */
+    CompletableFuture<Boolean> lock(Collection<Bytes> keys, Predicate<Bytes> isOnlyRead) {
+        NavigableMap<Integer, List<Lock>> bySlot = new TreeMap<>();
         for (Bytes key : keys) {
-            if (purpose == Purpose.UPDATE) {
-                batches.add(new Command.Get(UnsafeBytes.array(key)));
-            } else {
-                batches.require(UnsafeBytes.array(key), Precondition.ALWAYS);
+            Purpose purpose = isOnlyRead.test(key) ? Purpose.READ : Purpose.UPDATE;
+            Purpose before = requested.get(key);
+            if (before != purpose && before != Purpose.UPDATE) {
+                requested.put(key, purpose);
+                bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
+                        .add(new Lock(key, purpose));
             }
         }
+        CompletableFuture<Boolean> granted = CompletableFuture.completedFuture(true);
+        if (bySlot.isEmpty()) {
+            return granted;
+        }
+        if (!store.isActive(ClusterVersion.THIRD)) {
+            return lockWithIntents(flatten(bySlot));
+        }
+        for (SlotRange shard : store.byOwner(0, KeySlot.COUNT - 1)) {
+            List<Lock> inShard = flatten(bySlot.subMap(shard.first(), true, shard.last(), true));
+            if (!inShard.isEmpty()) {
+                granted = granted.thenCompose(
+                        soFar -> soFar ? acquire(shard, inShard) : CompletableFuture.completedFuture(false));
+            }
+        }
+        return granted;
+    }
+
+    /** Like {@link #lock(Collection, Predicate)}, with the same purpose for all keys. */
+    CompletableFuture<Boolean> lock(Collection<Bytes> keys, Purpose purpose) {
+        return lock(keys, key -> purpose == Purpose.READ);
+    }
+
+    private static List<Lock> flatten(Map<Integer, List<Lock>> bySlot) {
+        return bySlot.values().stream().flatMap(List::stream).toList();
+    }
+
+    private static List<byte[]> keysFor(Purpose purpose, List<Lock> locks) {
+        return locks.stream()
+                .filter(lock -> lock.purpose == purpose)
+                .map(lock -> UnsafeBytes.array(lock.key))
+                .toList();
+    }
+
+    private CompletableFuture<Boolean> acquire(SlotRange shard, List<Lock> locks) {
+        boolean inOrder;
+        synchronized (this) {
+            inOrder = shards.isEmpty() || shards.lastEntry().getValue().last() < shard.first();
+            shards.put(shard.first(), shard);
+            releaseWhenNodeCloses();
+        }
+        KeyLockQuery request = new KeyLockQuery.Acquire(
+                KeySlot.of(locks.get(0).key),
+                coordinator.lockOwner(),
+                keysFor(Purpose.READ, locks),
+                keysFor(Purpose.UPDATE, locks),
+                inOrder);
+        return KeyLockCalls.send(store.until(deadlineNanos), request).thenApply(answer -> {
+            if (answer.contended()) {
+                contended = true;
+            }
+            return answer.granted();
+        });
+    }
+
+    private CompletableFuture<Boolean> lockWithIntents(List<Lock> locks) {
+        SlotBatches batches = new SlotBatches();
+        keysFor(Purpose.UPDATE, locks).forEach(key -> batches.add(new Command.Get(key)));
+        keysFor(Purpose.READ, locks).forEach(key -> batches.require(key, Precondition.ALWAYS));
         TwoPhaseCommit part = coordinator.newLockingPart(batches);
-        locks.add(part);
+        synchronized (this) {
+            intents.add(part);
+            releaseWhenNodeCloses();
+        }
         return part.prepare().thenApply(Optional::isEmpty);
+    }
+
+    private void releaseWhenNodeCloses() {
+        if (cancelOnClose == null) {
+            cancelOnClose = coordinator.onClose(this::release);
+        }
+    }
+
+    /** Returns whether another request was using one of the keys when this attempt asked for its lock. */
+    boolean hadToWait() {
+        return contended;
+    }
+
+    /** Notes that the attempt has committed the batches, which has released the locks in the batches' shards. */
+    synchronized void committed(SlotBatches batches) {
+        if (shards.isEmpty()) {
+            return;
+        }
+        for (Part part : batches.parts()) {
+            Map.Entry<Integer, SlotRange> shard = shards.floorEntry(part.slot());
+            if (shard != null && part.slot() <= shard.getValue().last()) {
+                shards.remove(shard.getKey());
+            }
+        }
     }
 
     /** Releases the locks without waiting. Idempotent. */
     @Override
     public void close() {
-        locks.forEach(part -> Futures.ignore(part.abort(), "unlocking"));
-        locks.clear();
+        Futures.ignore(release(), "unlocking");
+    }
+
+    private CompletableFuture<?> release() {
+        List<Supplier<CompletableFuture<?>>> releases = new ArrayList<>();
+        synchronized (this) {
+            if (cancelOnClose != null) {
+                cancelOnClose.run();
+                cancelOnClose = null;
+            }
+            for (int slot : shards.keySet()) {
+                KeyLockQuery request = new KeyLockQuery.Release(slot, coordinator.lockOwner());
+                releases.add(() -> KeyLockCalls.send(store.withTimeout(RELEASE_TIMEOUT), request));
+            }
+            intents.forEach(part -> releases.add(part::abort));
+            shards.clear();
+            intents.clear();
+        }
+        return CompletableFuture.allOf(releases.stream().map(Supplier::get).toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -1,0 +1,67 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.util.List;
+
+/**
+ * A request about the key locks that a shard's leader keeps in memory (ADR 0042). The state machine never sees these
+ * requests. They require the third cluster version, and their result is {@link QueryResult.Locked}.
+ */
+public sealed interface KeyLockQuery extends Query.OnSlot {
+
+    /** Returns an ID of the transaction attempt to which the locks belong. */
+    TransactionId owner();
+
+    /**
+     * Locks keys of the shard that owns {@code slot}, either all of them or none.
+     *
+     * @param shared the keys that other attempts may lock as shared keys too
+     * @param exclusive the keys that no other attempt may lock
+     * @param inOrder whether the attempt holds locks only in shards with lower slots, so that the request can wait for
+     *     other key locks without the risk of a deadlock
+     */
+    record Acquire(int slot, TransactionId owner, List<byte[]> shared, List<byte[]> exclusive, boolean inOrder)
+            implements KeyLockQuery {
+
+        public Acquire {
+            shared.forEach(CommandLimits::checkKey);
+            exclusive.forEach(CommandLimits::checkKey);
+        }
+
+        @Override
+        public int type() {
+            return 40;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            Fields.putKeys(out.putVarint(slot).put(owner), shared);
+            Fields.putKeys(out, exclusive);
+            out.putBoolean(inOrder);
+        }
+
+        static Acquire read(ByteReader in) {
+            return new Acquire(
+                    Fields.slot(in), TransactionId.read(in), Fields.keys(in), Fields.keys(in), in.getBoolean());
+        }
+    }
+
+    /** Releases all locks of the attempt in the shard that owns {@code slot}. */
+    record Release(int slot, TransactionId owner) implements KeyLockQuery {
+
+        @Override
+        public int type() {
+            return 41;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(slot).put(owner);
+        }
+
+        static Release read(ByteReader in) {
+            return new Release(Fields.slot(in), TransactionId.read(in));
+        }
+    }
+}

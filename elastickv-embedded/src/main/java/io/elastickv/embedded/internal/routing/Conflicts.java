@@ -1,0 +1,186 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.routing.LockRequest.Kind;
+import io.elastickv.embedded.internal.servicestate.Intents;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides whether a request in the {@link LockTable} proceeds, waits or yields. The rules exclude deadlocks, also
+ * across shards (ADR 0042):
+ *
+ * <ul>
+ *   <li>A prepare or a commit whose transaction may hold locks waits only for the intents, prepares and commits of
+ *       younger transactions. Every chain of such requests therefore ends, and any other request may wait for them.
+ *   <li>Key locks are taken in the order of the shards' slots. A request that is out of this order never waits for a
+ *       key lock.
+ *   <li>A plain write holds nothing but its place in the queue, so it may wait for anything.
+ * </ul>
+ *
+ * A request that must not wait for a conflicting request overtakes that request if its own transaction is older, and
+ * yields otherwise. Not thread-safe.
+ */
+final class Conflicts {
+
+    /**
+     * The lifetime of a key lock, which is also the longest time for which key locks and other waiters can delay a
+     * plain write. The documented limit of two seconds includes the time to replicate the write.
+     */
+    static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
+
+    /** Stands in for the transaction of a waiter that has none. Every real transaction is younger. */
+    static final Blocker OLDEST = new Blocker(new TransactionId(Long.MIN_VALUE, 0, 0, 0), 0, false);
+
+    private static final Decision PROCEED = new Proceed();
+
+    /** What to do with a request. */
+    sealed interface Decision {}
+
+    record Proceed() implements Decision {}
+
+    /** Wait until {@code other} leaves the table or takes its locks, but for at most {@code maxNanos}. */
+    record WaitFor(LockRequest other, long maxNanos) implements Decision {
+        WaitFor(LockRequest other) {
+            this(other, Long.MAX_VALUE);
+        }
+    }
+
+    record WaitForIntent(TransactionId transaction) implements Decision {}
+
+    record Yield(Blocker blocker) implements Decision {}
+
+    /** The part that all IDs of one transaction attempt have in common. */
+    private record Attempt(long beganMillis, long random) {
+        static Attempt of(TransactionId id) {
+            return new Attempt(id.beganMillis(), id.random() >> TransactionId.PART_BITS);
+        }
+    }
+
+    /** The waiting writes and lock requests. */
+    final FootprintIndex waiters = new FootprintIndex();
+
+    /** The waiting queries that hold back new transactions. */
+    final FootprintIndex readers = new FootprintIndex();
+
+    /** The prepares that have been proposed but not applied. */
+    final FootprintIndex preparing = new FootprintIndex();
+
+    /** The commits that have been proposed but not applied. */
+    final FootprintIndex committing = new FootprintIndex();
+
+    private final FootprintIndex holders = new FootprintIndex();
+    private final Map<Attempt, List<LockRequest>> locksByAttempt = new HashMap<>();
+
+    void grant(LockRequest request) {
+        request.moveTo(holders);
+        locksByAttempt
+                .computeIfAbsent(Attempt.of(request.owner()), any -> new ArrayList<>())
+                .add(request);
+    }
+
+    void remove(LockRequest request) {
+        if (request.index == holders) {
+            locksByAttempt.computeIfPresent(Attempt.of(request.owner()), (attempt, locks) -> {
+                locks.remove(request);
+                return locks.isEmpty() ? null : locks;
+            });
+        }
+        request.moveTo(null);
+    }
+
+    /** Returns the granted lock requests of the attempt to which the ID belongs. */
+    List<LockRequest> locksOf(TransactionId id) {
+        return locksByAttempt.getOrDefault(Attempt.of(id), List.of());
+    }
+
+    Decision decide(LockRequest request, Intents intents, long nowMillis, long nowNanos) {
+        if (request.kind == Kind.READ) {
+            return PROCEED; // Only running the query shows which intents block it.
+        }
+        boolean mayAlwaysWait = request.kind == Kind.WRITE || request.kind == Kind.ORDERED_LOCK;
+        Decision decision = mayAlwaysWait ? inArrivalOrder(request, nowNanos) : byAge(request, intents);
+        return decision instanceof Proceed ? againstIntents(request, intents, nowMillis) : decision;
+    }
+
+    private Decision inArrivalOrder(LockRequest request, long nowNanos) {
+        boolean locks = request.kind == Kind.ORDERED_LOCK;
+        long patienceNanos = locks ? Long.MAX_VALUE : patienceLeft(request, nowNanos);
+        if (patienceNanos <= 0) {
+            return PROCEED;
+        }
+        // An attempt that has locks here must not queue behind the requests that wait for those locks.
+        if (!locks || locksOf(request.owner()).isEmpty()) {
+            LockRequest waiter = waiters.predecessor(request);
+            if (waiter == null && locks) {
+                waiter = readers.predecessor(request);
+            }
+            if (waiter != null) {
+                // A write that has run out of patience is stuck behind an intent, and must not stall other writes.
+                long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
+                if (maxNanos > 0) {
+                    return new WaitFor(waiter, maxNanos);
+                }
+            }
+        }
+        LockRequest holder = holders.conflict(request);
+        return holder == null ? PROCEED : new WaitFor(holder, patienceNanos);
+    }
+
+    private static long patienceLeft(LockRequest request, long nowNanos) {
+        return request.arrivalNanos + PATIENCE_NANOS - nowNanos;
+    }
+
+    private Decision byAge(LockRequest request, Intents intents) {
+        LockRequest holder = holders.olderConflict(request);
+        if (holder != null) {
+            return yieldTo(holder.owner());
+        }
+        if (request.kind == Kind.COMMIT) {
+            return PROCEED; // A commit leaves no lock behind, so it cannot keep a waiter waiting.
+        }
+        LockRequest reader = readers.predecessor(request);
+        LockRequest waiter = reader != null ? reader : waiters.predecessor(request);
+        if (waiter == null || holdsLocksOrIntents(request.owner(), intents)) {
+            return PROCEED;
+        }
+        if (waiter.kind == Kind.WRITE || waiter.kind == Kind.READ) {
+            return new Yield(OLDEST);
+        }
+        if (waiter.owner().compareTo(request.owner()) < 0) {
+            return yieldTo(waiter.owner());
+        }
+        return waiter.kind.isLock() ? PROCEED : new WaitFor(waiter);
+    }
+
+    private boolean holdsLocksOrIntents(TransactionId id, Intents intents) {
+        return !locksOf(id).isEmpty()
+                || intents.transactions.all().stream().anyMatch(prepared -> id.isOfSameAttempt(prepared.id()));
+    }
+
+    private Decision againstIntents(LockRequest request, Intents intents, long nowMillis) {
+        Blocker intent = intents.blocker(request.footprint, nowMillis);
+        if (request.kind == Kind.PREPARE || request.kind == Kind.COMMIT) {
+            if (intent != null && intent.transaction().compareTo(request.owner()) < 0) {
+                return new Yield(intent);
+            }
+            LockRequest older = preparing.olderConflict(request);
+            if (older != null) {
+                return yieldTo(older.owner());
+            }
+        }
+        if (intent != null) {
+            return new WaitForIntent(intent.transaction());
+        }
+        LockRequest prepare = preparing.conflict(request);
+        return prepare == null ? PROCEED : new WaitFor(prepare);
+    }
+
+    private static Decision yieldTo(TransactionId older) {
+        return new Yield(new Blocker(older, older.primarySlot(), false));
+    }
+}

@@ -1,0 +1,159 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set of lock table entries that can be searched for conflicts. Every key has its own queue in arrival order, so a
+ * search for a key takes logarithmic time however many requests use the key. Not thread-safe.
+ */
+final class FootprintIndex {
+
+    /** The requests that use one key, by sequence number. */
+    private static final class KeyQueue {
+        final NavigableMap<Long, LockRequest> all = new TreeMap<>();
+        final NavigableMap<Long, LockRequest> exclusive = new TreeMap<>();
+
+        NavigableMap<Long, LockRequest> conflictingWith(Footprint.Access access) {
+            return access.exclusive() ? all : exclusive;
+        }
+    }
+
+    private final NavigableMap<Long, LockRequest> all = new TreeMap<>();
+    private final NavigableMap<byte[], KeyQueue> byKey = new TreeMap<>(KeyInterval.order(false));
+    private final Map<Integer, NavigableMap<Long, LockRequest>> rangesBySlot = new HashMap<>();
+    private final NavigableMap<Long, LockRequest> wholeShard = new TreeMap<>();
+
+    void add(LockRequest request) {
+        Long sequence = request.sequence;
+        all.put(sequence, request);
+        if (request.footprint.wholeShard()) {
+            wholeShard.put(sequence, request);
+        }
+        request.footprint.keys().forEach((key, access) -> {
+            KeyQueue queue = byKey.computeIfAbsent(key.bytes, any -> new KeyQueue());
+            queue.all.put(sequence, request);
+            if (access.exclusive()) {
+                queue.exclusive.put(sequence, request);
+            }
+        });
+        for (Footprint.Range range : request.footprint.ranges()) {
+            rangesBySlot.computeIfAbsent(range.slot(), any -> new TreeMap<>()).put(sequence, request);
+        }
+    }
+
+    void remove(LockRequest request) {
+        Long sequence = request.sequence;
+        all.remove(sequence);
+        wholeShard.remove(sequence);
+        request.footprint.keys().keySet().forEach(key -> {
+            KeyQueue queue = Objects.requireNonNull(byKey.get(key.bytes));
+            queue.all.remove(sequence);
+            queue.exclusive.remove(sequence);
+            if (queue.all.isEmpty()) {
+                byKey.remove(key.bytes);
+            }
+        });
+        for (Footprint.Range range : request.footprint.ranges()) {
+            rangesBySlot.computeIfPresent(range.slot(), (slot, queue) -> {
+                queue.remove(sequence);
+                return queue.isEmpty() ? null : queue;
+            });
+        }
+    }
+
+    /** Returns the last request that arrived before {@code request} and conflicts with it, or null. */
+    @Nullable
+    LockRequest predecessor(LockRequest request) {
+        return latest(request, request.sequence, other -> true);
+    }
+
+    /** Returns the last request that conflicts with {@code request}, or null. */
+    @Nullable
+    LockRequest conflict(LockRequest request) {
+        return latest(request, Long.MAX_VALUE, other -> true);
+    }
+
+    /** Returns a conflicting request of an older transaction, or null. All requests must belong to transactions. */
+    @Nullable
+    LockRequest olderConflict(LockRequest request) {
+        return latest(request, Long.MAX_VALUE, other -> other.owner().compareTo(request.owner()) < 0);
+    }
+
+    private @Nullable LockRequest latest(LockRequest request, long before, Predicate<LockRequest> filter) {
+        if (all.isEmpty()) {
+            return null;
+        }
+        Predicate<LockRequest> foreign = other -> !other.isOfSameAttempt(request) && filter.test(other);
+        LockRequest found = null;
+        for (NavigableMap<Long, LockRequest> queue : conflictingQueues(request.footprint)) {
+            found = later(found, queue, before, foreign);
+        }
+        // Two ranges of a slot need not overlap, so each candidate has to be compared with the request.
+        for (NavigableMap<Long, LockRequest> queue : rangeQueues(request.footprint)) {
+            found = later(found, queue, before, foreign.and(other -> other.footprint.conflictsWith(request.footprint)));
+        }
+        return found;
+    }
+
+    /** Returns queues in which every request conflicts with the footprint. */
+    private List<NavigableMap<Long, LockRequest>> conflictingQueues(Footprint footprint) {
+        List<NavigableMap<Long, LockRequest>> queues = new ArrayList<>();
+        queues.add(footprint.wholeShard() ? all : wholeShard);
+        footprint.keys().forEach((key, access) -> {
+            KeyQueue queue = byKey.get(key.bytes);
+            if (queue != null) {
+                queues.add(queue.conflictingWith(access));
+            }
+        });
+        for (Footprint.Range range : footprint.ranges()) {
+            for (Map.Entry<byte[], KeyQueue> queue :
+                    byKey.tailMap(range.keys().from(), true).entrySet()) {
+                if (!range.keys().contains(queue.getKey())) {
+                    break;
+                }
+                if (KeySlot.of(queue.getKey()) == range.slot()) {
+                    queues.add(queue.getValue().conflictingWith(range.access()));
+                }
+            }
+        }
+        return queues;
+    }
+
+    /** Returns the queues of the requests that use a range in one of the footprint's slots. */
+    private Iterable<NavigableMap<Long, LockRequest>> rangeQueues(Footprint footprint) {
+        if (rangesBySlot.isEmpty()) {
+            return List.of();
+        }
+        Map<Integer, NavigableMap<Long, LockRequest>> queues = new TreeMap<>();
+        footprint.keys().keySet().forEach(key -> queues.computeIfAbsent(KeySlot.of(key.bytes), rangesBySlot::get));
+        footprint.ranges().forEach(range -> queues.computeIfAbsent(range.slot(), rangesBySlot::get));
+        return queues.values();
+    }
+
+    /** Returns the last matching request of the queue if that request arrived after {@code found}, else found. */
+    private static @Nullable LockRequest later(
+            @Nullable LockRequest found,
+            NavigableMap<Long, LockRequest> queue,
+            long before,
+            Predicate<LockRequest> matches) {
+        Map.Entry<Long, LockRequest> entry = queue.lowerEntry(before);
+        while (entry != null && (found == null || entry.getKey() > found.sequence)) {
+            if (matches.test(entry.getValue())) {
+                return entry.getValue();
+            }
+            entry = queue.lowerEntry(entry.getKey());
+        }
+        return found;
+    }
+}

@@ -1,0 +1,459 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.KeyLockQuery;
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.command.TransactionQuery;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.ProposalCallback;
+import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.routing.LockRequest.Kind;
+import io.elastickv.embedded.internal.routing.ShardEndpoint.QueryReply;
+import io.elastickv.embedded.internal.routing.ShardEndpoint.ReadReply;
+import io.elastickv.embedded.internal.routing.ShardEndpoint.WriteReply;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.servicestate.Intents;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects a replica to its {@link LockTable}. Passes commands, blocked queries and lock requests through the table
+ * while the replica is the leader, and turns the table's decisions into proposals and answers. Must be used on the
+ * shard's event loop.
+ */
+final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
+
+    /** The number of low bits of a ticket that count requests. The other bits hold the leader's term. */
+    private static final int TICKET_BITS = 36;
+
+    private static final long NOT_LEADING = -1;
+
+    private final ReplicaGroup group;
+    private final EventLoop loop;
+    private final ShardStateMachine machine;
+    private final LockTable table;
+
+    /** The state and the term to which the table's contents belong. */
+    private Intents intents;
+
+    private long term = NOT_LEADING;
+    private boolean ticking;
+    private boolean alarmSet;
+    private long alarmNanos;
+
+    /** Counts the proposals whose keys the table does not track. */
+    private long plainWrites;
+
+    /** The value of {@link #plainWrites} up to which all those proposals are known to have ended. */
+    private long settledPlainWrites;
+
+    LeaderQueue(ReplicaGroup group, ShardStateMachine machine) {
+        this.group = group;
+        this.loop = group.loop();
+        this.machine = machine;
+        this.intents = machine.system().intents;
+        this.table = new LockTable(intents, this, MemoryLimits.HERE.forwardedBytes());
+    }
+
+    @Override
+    public long nowNanos() {
+        return loop.nowNanos();
+    }
+
+    @Override
+    public long nowMillis() {
+        return Math.max(group.clockMillis(), machine.logTimeMillis());
+    }
+
+    int waiting() {
+        return table.waiting();
+    }
+
+    /** Proposes a command as soon as nothing conflicts with it. */
+    void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
+        boolean transactional = command instanceof TransactionCommand;
+        if ((!transactional && table.isEmpty() && machine.system().intents.isEmpty()) || !leads()) {
+            proposePlain(envelope, reply);
+            return;
+        }
+        Footprint footprint = Footprint.of(command);
+        if (footprint.isEmpty()) {
+            propose(envelope, transactional ? new TransactionStep(command, null, reply) : reply);
+            return;
+        }
+        table.submit(new LockRequest(kindOf(command), footprint, terms, new Write(envelope, command, terms, reply)));
+        scheduleTimers();
+    }
+
+    private Kind kindOf(Command command) {
+        if (isPrepare(command)) {
+            return Kind.PREPARE;
+        } else if (command instanceof TransactionCommand.CommitSlots commit) {
+            return commit.preparedSlots().isEmpty() && !table.hasLocks(commit.id()) ? Kind.WRITE : Kind.COMMIT;
+        }
+        return command instanceof TransactionCommand.Commit ? Kind.COMMIT : Kind.WRITE;
+    }
+
+    private static boolean isPrepare(Command command) {
+        return command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.PrepareSlots;
+    }
+
+    private void proposePlain(byte[] envelope, ProposalCallback callback) {
+        plainWrites++;
+        propose(envelope, callback);
+    }
+
+    /** Proposes a command without consulting the table. */
+    void propose(byte[] envelope, ProposalCallback callback) {
+        CommandCodec.stampTime(envelope, group.clockMillis());
+        group.propose(envelope, callback);
+    }
+
+    /** Takes or releases key locks. */
+    void lock(KeyLockQuery query, WaitTerms terms, ReadReply reply) {
+        ShardStateMachine.Ownership ownership = machine.ownership();
+        if (!leads()) {
+            group.wake();
+            reply.refused(Refusal.NOT_LEADER, group.status().leader());
+        } else if (!ownership.slots().contains(query.slot())) {
+            reply.answered(new QueryResult.WrongShard(ownership.epoch()));
+        } else if (query instanceof KeyLockQuery.Acquire acquire) {
+            Kind kind = acquire.inOrder() ? Kind.ORDERED_LOCK : Kind.UNORDERED_LOCK;
+            table.submit(new LockRequest(kind, footprintOf(acquire), terms, new Lock(reply)));
+        } else {
+            table.unlock(query.owner());
+            reply.answered(new QueryResult.Locked(false, false));
+        }
+        scheduleTimers();
+    }
+
+    /**
+     * Lets a blocked query wait for the intent. A follower returns the result {@code blocked} instead, and the client
+     * then asks the leader.
+     *
+     * @param run runs the query again
+     */
+    void awaitIntent(
+            Query query, QueryResult.Blocked blocked, WaitTerms terms, ReadReply reply, Consumer<QueryReply> run) {
+        if (!leads()) {
+            reply.answered(blocked);
+            return;
+        }
+        table.awaitIntent(new Read(query, blocked, terms, reply, run).request, blocked.blocker());
+        scheduleTimers();
+    }
+
+    /** Gives up the place of a query whose latest attempt was not blocked. */
+    void leave(long ticket) {
+        table.leave(ticket);
+        scheduleTimers();
+    }
+
+    /** Returns the keys that a query locks, or on which a blocked query holds back new transactions. */
+    private static Footprint footprintOf(Query query) {
+        if (query instanceof KeyLockQuery.Acquire acquire) {
+            Map<ByteKey, Footprint.Access> keys = new LinkedHashMap<>();
+            acquire.shared().forEach(key -> keys.put(new ByteKey(key), Footprint.Access.SHARED));
+            acquire.exclusive().forEach(key -> keys.put(new ByteKey(key), Footprint.Access.EXCLUSIVE));
+            return new Footprint(acquire.owner(), keys, List.of(), false);
+        } else if (query instanceof Query.Get get) {
+            return Footprint.ofKeys(null, List.of(get.key()), false);
+        } else if (query instanceof Query.Describe describe) {
+            return Footprint.ofKeys(null, List.of(describe.key()), false);
+        } else if (query instanceof Query.GetMany many) {
+            return Footprint.ofKeys(null, many.keys(), false);
+        } else if (query instanceof TransactionQuery.Observe observe) {
+            return Footprint.ofKeys(null, observe.keys(), false);
+        } else if (query instanceof RangeQuery.InSlot range) {
+            return Footprint.ofRange(null, range.slot(), KeyRanges.accessible(range.keys()), false);
+        }
+        return Footprint.NONE;
+    }
+
+    /** Returns whether this replica is the leader. Empties the table if the leadership or the slots have changed. */
+    private boolean leads() {
+        ReplicaStatus status = group.status();
+        long currentTerm = status.role() == Role.LEADER && group.serves() ? status.term() : NOT_LEADING;
+        Intents current = machine.system().intents;
+        if (currentTerm != term || current != intents) {
+            term = currentTerm;
+            intents = current;
+            table.reset(current, status.term() << TICKET_BITS, Refusal.NOT_LEADER);
+        }
+        return term != NOT_LEADING;
+    }
+
+    /** Ticks regularly while the table has contents, so that a change of the leadership or the slots is noticed. */
+    private void scheduleTimers() {
+        if (!ticking && !table.isEmpty()) {
+            ticking = true;
+            loop.addTicker(this);
+        }
+        long nanos = table.nanosUntilNextTimer();
+        if (nanos != Long.MAX_VALUE && (!alarmSet || loop.nowNanos() + nanos - alarmNanos < 0)) {
+            alarmSet = true;
+            alarmNanos = loop.nowNanos() + nanos;
+            loop.tickAt(this, alarmNanos);
+        }
+    }
+
+    @Override
+    public void tick(long nowNanos) {
+        alarmSet &= nowNanos - alarmNanos < 0;
+        if (leads()) {
+            table.runTimers();
+        }
+        if (ticking && table.isEmpty()) {
+            ticking = false;
+            loop.removeTicker(this);
+        }
+        scheduleTimers();
+    }
+
+    /** A command in the table. */
+    private final class Write implements LockRequest.Caller {
+        private final byte[] envelope;
+        private final Command command;
+        private final WaitTerms terms;
+        private final WriteReply reply;
+
+        Write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
+            this.envelope = envelope;
+            this.command = command;
+            this.terms = terms;
+            this.reply = reply;
+        }
+
+        @Override
+        public void proceed(LockRequest request) {
+            if (command instanceof TransactionCommand) {
+                propose(envelope, new TransactionStep(command, request, reply));
+            } else {
+                proposePlain(envelope, reply);
+            }
+        }
+
+        /**
+         * A client that has stated no terms expects a result. An earlier attempt of its command may have been applied,
+         * and then only the log has the true result. A prepare of version 2 is an exception, because its client reacts
+         * to the result by aborting the transaction in all slots.
+         */
+        @Override
+        public void yieldTo(Blocker blocker) {
+            if (terms.stated()) {
+                reply.conflicted(blocker);
+            } else if (command instanceof TransactionCommand.Prepare) {
+                reply.applied(new CommandResult.Blocked(blocker));
+            } else {
+                proposePlain(envelope, new TransactionStep(command, null, reply));
+            }
+        }
+
+        @Override
+        public boolean reserveMemory() {
+            return reply.reserveMemory();
+        }
+
+        @Override
+        public void stillWaiting(long ticket) {
+            if (terms.stated()) {
+                reply.stillWaiting(ticket);
+            } else {
+                refused(Refusal.OVERLOADED);
+            }
+        }
+
+        @Override
+        public void refused(Refusal reason) {
+            reply.notProposed(reason, null);
+        }
+    }
+
+    /** Updates the table when a proposed command of a transaction has ended. */
+    private final class TransactionStep implements ProposalCallback {
+        private final @Nullable TransactionId unlocks;
+        private final @Nullable LockRequest request;
+        private final ProposalCallback reply;
+
+        TransactionStep(Command command, @Nullable LockRequest request, ProposalCallback reply) {
+            boolean keepsLocks = isPrepare(command) || command instanceof TransactionCommand.Resolve;
+            this.unlocks = keepsLocks ? null : ((TransactionCommand) command).id();
+            this.request = request;
+            this.reply = reply;
+        }
+
+        @Override
+        public void applied(Object result) {
+            reply.applied(result);
+            ended(true);
+        }
+
+        @Override
+        public void notProposed(Refusal reason, @Nullable String leaderHint) {
+            ended(false);
+            reply.notProposed(reason, leaderHint);
+        }
+
+        @Override
+        public void unknown() {
+            ended(false);
+            reply.unknown();
+        }
+
+        private void ended(boolean applied) {
+            if (!leads()) {
+                return;
+            }
+            if (request != null) {
+                table.remove(request);
+            }
+            if (applied && unlocks != null) {
+                table.unlock(unlocks);
+            }
+            scheduleTimers();
+        }
+    }
+
+    /** A request for key locks in the table. */
+    private final class Lock implements LockRequest.Caller {
+        private final ReadReply reply;
+
+        Lock(ReadReply reply) {
+            this.reply = reply;
+        }
+
+        /** The holder must not read before earlier writes to its keys are applied, or its commit would fail. */
+        @Override
+        public void proceed(LockRequest request) {
+            QueryResult granted = new QueryResult.Locked(true, request.hasWaited);
+            if (settledPlainWrites == plainWrites && !table.conflictsWithProposedCommit(request)) {
+                reply.answered(granted);
+                return;
+            }
+            long proposed = plainWrites;
+            group.afterPendingProposals(() -> {
+                settledPlainWrites = Math.max(settledPlainWrites, proposed);
+                reply.answered(granted);
+            });
+        }
+
+        @Override
+        public void yieldTo(Blocker blocker) {
+            reply.answered(new QueryResult.Locked(false, true));
+        }
+
+        @Override
+        public boolean reserveMemory() {
+            return true; // The request consists of its keys, which the table counts.
+        }
+
+        @Override
+        public void stillWaiting(long ticket) {
+            reply.stillWaiting(ticket);
+        }
+
+        @Override
+        public void refused(Refusal reason) {
+            reply.refused(reason, null);
+        }
+    }
+
+    /** A blocked query in the table. */
+    private final class Read implements LockRequest.Caller, QueryReply {
+        final LockRequest request;
+        private final ReadReply reply;
+        private final Consumer<QueryReply> run;
+        private QueryResult.Blocked blocked;
+
+        Read(Query query, QueryResult.Blocked blocked, WaitTerms terms, ReadReply reply, Consumer<QueryReply> run) {
+            this.blocked = blocked;
+            this.reply = reply;
+            this.run = run;
+            this.request = new LockRequest(Kind.READ, footprintOf(query), terms, this);
+        }
+
+        @Override
+        public void proceed(LockRequest same) {
+            run.accept(this);
+        }
+
+        @Override
+        public void answered(QueryResult result) {
+            onLoop(() -> {
+                // Waiting cannot help if the same intent blocks the query again although the intent is gone.
+                if (result instanceof QueryResult.Blocked again
+                        && (!again.equals(blocked) || table.hasIntent(again.blocker()))) {
+                    blocked = again;
+                    table.awaitIntent(request, again.blocker());
+                } else {
+                    table.remove(request);
+                    reply.answered(result);
+                }
+            });
+        }
+
+        @Override
+        public void refused(Refusal reason, @Nullable String leaderHint) {
+            onLoop(() -> {
+                table.remove(request);
+                reply.refused(reason, leaderHint);
+            });
+        }
+
+        /** Runs the step unless the table has dropped the query while the query was running on another thread. */
+        private void onLoop(Runnable step) {
+            if (!loop.inLoop()) {
+                loop.executeUnlessEnded(() -> resume(step));
+            } else {
+                resume(step);
+            }
+        }
+
+        private void resume(Runnable step) {
+            if (!request.removed) {
+                step.run();
+                scheduleTimers();
+            }
+        }
+
+        @Override
+        public void yieldTo(Blocker blocker) {
+            reply.answered(blocked);
+        }
+
+        @Override
+        public boolean reserveMemory() {
+            return true; // The query consists of its keys, which the table counts.
+        }
+
+        @Override
+        public void stillWaiting(long ticket) {
+            if (request.terms.stated()) {
+                reply.stillWaiting(ticket);
+            } else {
+                reply.answered(blocked);
+            }
+        }
+
+        @Override
+        public void refused(Refusal reason) {
+            reply.refused(reason, null);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** An entry of the {@link LockTable}: a request that waits for keys or holds them. Only the table modifies it. */
+final class LockRequest {
+
+    /** The estimated heap size of an entry, and again of each of its keys in an index. */
+    private static final int OVERHEAD_BYTES = 256;
+
+    /** Determines which conflict rules apply to a request; see {@link Conflicts}. */
+    enum Kind {
+        /** A write whose caller holds no locks, such as a put or the commit of a transaction in one shard. */
+        WRITE,
+        /** A command that creates intents. Its transaction may hold locks in other shards. */
+        PREPARE,
+        /** The commit of a transaction that holds locks. */
+        COMMIT,
+        /** A request for key locks whose transaction holds locks only in shards with lower slots. */
+        ORDERED_LOCK,
+        /** Any other request for key locks. */
+        UNORDERED_LOCK,
+        /** A query that an intent has blocked. */
+        READ;
+
+        boolean isLock() {
+            return this == ORDERED_LOCK || this == UNORDERED_LOCK;
+        }
+    }
+
+    /** Receives the table's decisions, on the shard's event loop. */
+    interface Caller {
+        /** Called when nothing conflicts with the request any more. */
+        void proceed(LockRequest request);
+
+        /** Called if the request must not wait, because waiting could cause a deadlock. */
+        void yieldTo(Blocker blocker);
+
+        /** Called before the request starts to wait. Returns false if there is no memory for the request. */
+        boolean reserveMemory();
+
+        /** Called when the attempt has waited for as long as its terms allow. */
+        void stillWaiting(long ticket);
+
+        /** Called if the table drops the request, which the client should then send again. */
+        void refused(Refusal reason);
+    }
+
+    final Kind kind;
+    final Footprint footprint;
+    final WaitTerms terms;
+
+    /** The requests that wait for this request. */
+    final Set<LockRequest> dependents = new LinkedHashSet<>();
+
+    /** Null once the attempt has been answered, so that the table does not retain the command. */
+    @Nullable
+    Caller caller;
+
+    /** The position in the arrival order, which also serves as the ticket. */
+    long sequence;
+
+    long arrivalNanos;
+    long answerByNanos;
+
+    /** The time of the request's timer, if the timer is set. */
+    long dueNanos;
+
+    boolean hasWaited;
+    boolean removed;
+    long accountedBytes;
+
+    /** The index that contains the request. */
+    @Nullable
+    FootprintIndex index;
+
+    /** The set that contains the request while the request waits for another request or for an intent. */
+    @Nullable
+    Set<LockRequest> waitsIn;
+
+    LockRequest(Kind kind, Footprint footprint, WaitTerms terms, Caller caller) {
+        this.kind = kind;
+        this.footprint = footprint;
+        this.terms = terms;
+        this.caller = caller;
+    }
+
+    /** Returns the transaction of a request that is known to have one. */
+    TransactionId owner() {
+        return Objects.requireNonNull(footprint.owner());
+    }
+
+    /** Returns whether the request takes locks that its transaction has to release later. */
+    boolean leavesLocks() {
+        return kind == Kind.PREPARE || kind.isLock();
+    }
+
+    boolean isOfSameAttempt(LockRequest other) {
+        TransactionId own = footprint.owner();
+        TransactionId others = other.footprint.owner();
+        return own != null && others != null && own.isOfSameAttempt(others);
+    }
+
+    /** Moves the request to another index, or to none. */
+    void moveTo(@Nullable FootprintIndex next) {
+        if (index == next) {
+            return;
+        }
+        if (index != null) {
+            index.remove(this);
+        }
+        index = next;
+        if (next != null) {
+            next.add(this);
+        }
+    }
+
+    /** Returns the estimated heap size of the entry, without the command or query. */
+    long heapBytes() {
+        long bytes = OVERHEAD_BYTES * (1L + footprint.ranges().size());
+        for (ByteKey key : footprint.keys().keySet()) {
+            bytes += OVERHEAD_BYTES + key.bytes.length;
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,392 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.routing.LockRequest.Caller;
+import io.elastickv.embedded.internal.routing.LockRequest.Kind;
+import io.elastickv.embedded.internal.servicestate.Intents;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests that wait for keys at the leader of a shard, and the key locks that the leader has granted (ADR 0042).
+ *
+ * <p>Every waiting request waits for exactly one obstacle, which is either another request or the intents of one
+ * transaction. When the obstacle goes away, {@link Conflicts} decides on the request again. A request that has
+ * conflicting predecessors waits for the last of them, so the waiters of a key form a chain, and an event wakes only
+ * the head of the chain.
+ *
+ * <p>The table is not replicated, and only determines when a command is proposed. The state machine still rejects a
+ * command that conflicts with an intent, so losing the table costs only time. Must be used on the shard's event loop.
+ */
+final class LockTable {
+
+    /** How long a request keeps its place between two attempts. */
+    static final long PLACE_KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The leader's clocks. */
+    interface Clock {
+        long nowNanos();
+
+        /** Returns the time with which a command would be stamped now. */
+        long nowMillis();
+    }
+
+    private final Clock clock;
+    private final long maxBytes;
+    private final Conflicts conflicts = new Conflicts();
+
+    /** All requests by sequence number. */
+    private final NavigableMap<Long, LockRequest> requests = new TreeMap<>();
+
+    /** The requests that need a decision, by sequence number. */
+    private final NavigableMap<Long, LockRequest> undecided = new TreeMap<>();
+
+    private final Map<TransactionId, Set<LockRequest>> intentWaiters = new HashMap<>();
+
+    /** The waiting prepares and lock requests by owner, so that a transaction that gives up can withdraw them. */
+    private final Map<TransactionId, Set<LockRequest>> withdrawable = new HashMap<>();
+
+    private final NavigableSet<LockRequest> timers = new TreeSet<>(LockTable::byDueTime);
+    private Intents intents;
+    private long nextSequence = 1;
+    private long bytes;
+    private boolean deciding;
+
+    /** @param maxBytes the limit for the heap size of the waiting requests and key locks, without their commands */
+    LockTable(Intents intents, Clock clock, long maxBytes) {
+        this.intents = intents;
+        this.clock = clock;
+        this.maxBytes = maxBytes;
+        intents.onRemoved(intent -> intentRemoved(intent.id()));
+    }
+
+    private static int byDueTime(LockRequest first, LockRequest second) {
+        return first.dueNanos != second.dueNanos
+                ? Long.signum(first.dueNanos - second.dueNanos)
+                : Long.compare(first.sequence, second.sequence);
+    }
+
+    boolean isEmpty() {
+        return requests.isEmpty();
+    }
+
+    /** Returns the number of requests that are waiting, including those that are between two attempts. */
+    int waiting() {
+        return (int) requests.values().stream()
+                .filter(request -> request.kind == Kind.READ || request.index == conflicts.waiters)
+                .count();
+    }
+
+    boolean hasLocks(TransactionId attempt) {
+        return !conflicts.locksOf(attempt).isEmpty();
+    }
+
+    /** Returns whether a commit that conflicts with the request has been proposed but not applied. */
+    boolean conflictsWithProposedCommit(LockRequest request) {
+        return conflicts.committing.conflict(request) != null;
+    }
+
+    /** Adds a write or a lock request. The request's caller may be called before this method returns. */
+    void submit(LockRequest request) {
+        enter(request);
+        undecided.put(request.sequence, request);
+        decideAll();
+    }
+
+    /**
+     * Lets a query wait for the intent that has blocked it. The query's caller is told to proceed when the intent is
+     * gone, and must then call either this method again or {@link #remove}.
+     *
+     * <p>Most queries succeed after one wait. A query that is blocked again holds back new transactions on its keys,
+     * because their intents could otherwise overlap forever.
+     */
+    void awaitIntent(LockRequest query, Blocker blocker) {
+        if (query.sequence == 0) {
+            enter(query);
+        }
+        if (query.hasWaited && !query.footprint.isEmpty()) {
+            query.moveTo(conflicts.readers);
+        }
+        if (!hasIntent(blocker)) {
+            query.hasWaited = true;
+            undecided.put(query.sequence, query);
+        } else {
+            await(query, waitersOf(blocker.transaction()), Long.MAX_VALUE);
+        }
+        decideAll();
+    }
+
+    boolean hasIntent(Blocker blocker) {
+        return intents.find(blocker.transaction(), blocker.slot()) != null;
+    }
+
+    /** Removes a request that has ended, and lets the requests behind it proceed. Idempotent. */
+    void remove(LockRequest request) {
+        discard(request);
+        decideAll();
+    }
+
+    /** Gives up the place that is being kept for a request's next attempt, if there is such a place. */
+    void leave(long ticket) {
+        LockRequest request = requests.get(ticket);
+        if (request != null && isBetweenAttempts(request)) {
+            remove(request);
+        }
+    }
+
+    /**
+     * Ends a transaction attempt's use of the shard. Releases the attempt's key locks, and makes the prepares and lock
+     * requests yield that are still waiting under this ID, because nobody would release their locks.
+     */
+    void unlock(TransactionId attempt) {
+        List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);
+        for (LockRequest request : List.copyOf(withdrawable.getOrDefault(attempt, Set.of()))) {
+            discard(request);
+            Caller caller = takeCaller(request);
+            if (caller != null) {
+                caller.yieldTo(Conflicts.OLDEST);
+            }
+        }
+        decideAll();
+    }
+
+    /**
+     * Drops all requests and locks, and refuses the waiting requests.
+     *
+     * @param current the intents of the shard's current state
+     * @param firstSequence a lower bound for future tickets, which keeps the tickets of different leaders apart
+     */
+    void reset(Intents current, long firstSequence, Refusal reason) {
+        if (current != intents) {
+            intents = current;
+            current.onRemoved(intent -> intentRemoved(intent.id()));
+        }
+        nextSequence = Math.max(nextSequence, firstSequence);
+        List<LockRequest> dropped = List.copyOf(requests.values());
+        dropped.forEach(this::discard);
+        intentWaiters.clear();
+        for (LockRequest request : dropped) {
+            Caller caller = takeCaller(request);
+            if (caller != null) {
+                caller.refused(reason);
+            }
+        }
+    }
+
+    /** Returns the time until {@link #runTimers} has work to do, or {@link Long#MAX_VALUE}. */
+    long nanosUntilNextTimer() {
+        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().dueNanos - clock.nowNanos();
+    }
+
+    /** Ends the waits, key locks and kept places whose time is up. */
+    void runTimers() {
+        decideAll();
+        while (nanosUntilNextTimer() <= 0) {
+            LockRequest request = timers.first();
+            stopWaiting(request);
+            if (request.caller == null) {
+                discard(request);
+            } else {
+                undecided.put(request.sequence, request);
+            }
+            decideAll();
+        }
+    }
+
+    private void enter(LockRequest request) {
+        long now = clock.nowNanos();
+        LockRequest previous =
+                request.terms.ticket() == WaitTerms.NO_TICKET ? null : requests.get(request.terms.ticket());
+        if (previous != null && isBetweenAttempts(previous)) {
+            discard(previous);
+            request.sequence = previous.sequence;
+            request.arrivalNanos = previous.arrivalNanos;
+            request.hasWaited = true;
+        } else {
+            request.sequence = nextSequence++;
+            request.arrivalNanos = now;
+        }
+        request.answerByNanos = now + TimeUnit.MILLISECONDS.toNanos(request.terms.waitMillis());
+        requests.put(request.sequence, request);
+    }
+
+    private boolean isBetweenAttempts(LockRequest request) {
+        return request.caller == null && (request.kind == Kind.READ || request.index == conflicts.waiters);
+    }
+
+    /** Called while a command is being applied, so the decisions have to follow later. */
+    private void intentRemoved(TransactionId transaction) {
+        Set<LockRequest> waiters = intentWaiters.remove(transaction);
+        if (waiters != null) {
+            wake(waiters);
+        }
+    }
+
+    private Set<LockRequest> waitersOf(TransactionId transaction) {
+        return intentWaiters.computeIfAbsent(transaction, any -> new LinkedHashSet<>());
+    }
+
+    private void wake(Set<LockRequest> waiters) {
+        for (LockRequest waiter : List.copyOf(waiters)) {
+            stopWaiting(waiter);
+            undecided.put(waiter.sequence, waiter);
+        }
+    }
+
+    /** Decides on the undecided requests in arrival order. Callers may re-enter the table, so this must not nest. */
+    private void decideAll() {
+        if (deciding) {
+            return;
+        }
+        deciding = true;
+        try {
+            while (!undecided.isEmpty()) {
+                decide(undecided.pollFirstEntry().getValue());
+            }
+        } finally {
+            deciding = false;
+        }
+    }
+
+    private void decide(LockRequest request) {
+        Conflicts.Decision decision = conflicts.decide(request, intents, clock.nowMillis(), clock.nowNanos());
+        if (decision instanceof Conflicts.WaitFor wait) {
+            await(request, wait.other().dependents, wait.maxNanos());
+        } else if (decision instanceof Conflicts.WaitForIntent wait) {
+            await(request, waitersOf(wait.transaction()), Long.MAX_VALUE);
+        } else if (decision instanceof Conflicts.Yield yielded) {
+            end(request).yieldTo(yielded.blocker());
+        } else {
+            proceed(request);
+        }
+    }
+
+    private void proceed(LockRequest request) {
+        Caller caller = Objects.requireNonNull(request.caller);
+        if (request.kind == Kind.READ) {
+            caller.proceed(request);
+            return;
+        }
+        stopBeingWithdrawable(request);
+        if (request.kind.isLock()) {
+            if (!account(request)) {
+                end(request).refused(Refusal.OVERLOADED);
+                return;
+            }
+            conflicts.grant(request);
+            setTimer(request, Conflicts.PATIENCE_NANOS);
+        } else if (request.footprint.owner() == null) {
+            discard(request);
+        } else {
+            request.moveTo(request.kind == Kind.PREPARE ? conflicts.preparing : conflicts.committing);
+        }
+        request.caller = null;
+        wake(request.dependents);
+        caller.proceed(request);
+    }
+
+    private void await(LockRequest request, Set<LockRequest> obstacle, long maxNanos) {
+        Caller caller = Objects.requireNonNull(request.caller);
+        if (request.accountedBytes == 0 && !(account(request) && caller.reserveMemory())) {
+            end(request).refused(Refusal.OVERLOADED);
+            return;
+        }
+        request.hasWaited = true;
+        if (request.kind != Kind.READ) {
+            request.moveTo(conflicts.waiters);
+        }
+        if (request.leavesLocks()) {
+            withdrawable
+                    .computeIfAbsent(request.owner(), any -> new LinkedHashSet<>())
+                    .add(request);
+        }
+        long leftNanos = request.answerByNanos - clock.nowNanos();
+        if (leftNanos > 0) {
+            request.waitsIn = obstacle;
+            obstacle.add(request);
+            setTimer(request, Math.min(leftNanos, maxNanos));
+        } else if (request.terms.willContinue()) {
+            request.caller = null;
+            setTimer(request, PLACE_KEPT_NANOS);
+            caller.stillWaiting(request.sequence);
+        } else {
+            end(request).stillWaiting(WaitTerms.NO_TICKET);
+        }
+    }
+
+    /**
+     * Counts a request against the memory limit, and returns whether the request fits. A single request always fits.
+     */
+    private boolean account(LockRequest request) {
+        if (request.accountedBytes == 0) {
+            long needed = request.heapBytes();
+            if (bytes > 0 && bytes + needed > maxBytes) {
+                return false;
+            }
+            request.accountedBytes = needed;
+            bytes += needed;
+        }
+        return true;
+    }
+
+    private void setTimer(LockRequest request, long nanos) {
+        timers.remove(request);
+        request.dueNanos = clock.nowNanos() + nanos;
+        timers.add(request);
+    }
+
+    private void stopWaiting(LockRequest request) {
+        timers.remove(request);
+        if (request.waitsIn != null) {
+            request.waitsIn.remove(request);
+            request.waitsIn = null;
+        }
+    }
+
+    private void stopBeingWithdrawable(LockRequest request) {
+        if (request.hasWaited && request.leavesLocks()) {
+            withdrawable.computeIfPresent(request.owner(), (owner, waiting) -> {
+                waiting.remove(request);
+                return waiting.isEmpty() ? null : waiting;
+            });
+        }
+    }
+
+    /** Removes a request that has not been answered, and returns its caller. */
+    private Caller end(LockRequest request) {
+        discard(request);
+        return Objects.requireNonNull(takeCaller(request));
+    }
+
+    private static @Nullable Caller takeCaller(LockRequest request) {
+        Caller caller = request.caller;
+        request.caller = null;
+        return caller;
+    }
+
+    private void discard(LockRequest request) {
+        if (request.removed) {
+            return;
+        }
+        request.removed = true;
+        stopWaiting(request);
+        requests.remove(request.sequence);
+        undecided.remove(request.sequence);
+        stopBeingWithdrawable(request);
+        conflicts.remove(request);
+        bytes -= request.accountedBytes;
+        wake(request.dependents);
+    }
+}

@@ -1,0 +1,44 @@
+package io.elastickv.embedded.internal.routing;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The terms on which one attempt of a request may wait in the leader's {@link LockTable}.
+ *
+ * <p>The leader answers every attempt within {@code waitMillis}, so that the client can tell a waiting request from a
+ * lost one. The answer contains a ticket, with which the next attempt takes over the place in the queue.
+ *
+ * @param waitMillis how long the leader may hold the attempt; a value below {@link #MAX_WAIT_MILLIS} means that no
+ *     further attempt will follow
+ * @param ticket the ticket from the answer to the previous attempt, or {@link #NO_TICKET}
+ * @param stated whether the client has stated the terms, and therefore understands the answers of the lock table
+ */
+record WaitTerms(int waitMillis, long ticket, boolean stated) {
+
+    /** Half of the time after which a client gives up on an attempt. */
+    static final int MAX_WAIT_MILLIS = 1_000;
+
+    static final long NO_TICKET = 0;
+
+    /** The terms for a client that uses cluster version 2. */
+    static final WaitTerms UNSTATED = new WaitTerms(MAX_WAIT_MILLIS / 2, NO_TICKET, false);
+
+    private static final WaitTerms FIRST_ATTEMPT = new WaitTerms(MAX_WAIT_MILLIS, NO_TICKET, true);
+
+    /** The time that is reserved for the leader's last answer to reach the client before the deadline. */
+    private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Returns the terms for an attempt that starts now. */
+    static WaitTerms of(ShardOperation operation, long nowNanos) {
+        long reservedNanos = Math.min(ANSWER_NANOS, (operation.deadlineNanos - operation.startNanos) / 4);
+        long millis = TimeUnit.NANOSECONDS.toMillis(operation.deadlineNanos - nowNanos - reservedNanos);
+        return millis >= MAX_WAIT_MILLIS && operation.ticket == NO_TICKET
+                ? FIRST_ATTEMPT
+                : new WaitTerms((int) Math.max(0, Math.min(MAX_WAIT_MILLIS, millis)), operation.ticket, true);
+    }
+
+    /** Returns whether the client will send another attempt if this attempt is still waiting when its time is up. */
+    boolean willContinue() {
+        return waitMillis >= MAX_WAIT_MILLIS;
+    }
+}
