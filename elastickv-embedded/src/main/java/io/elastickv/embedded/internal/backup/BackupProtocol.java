@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The response has the same layout
- *       as for <i>freeze</i>.
+ *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The argument is the time at
+ *       which the export started, in milliseconds since 1970, or {@link #AWAIT_TURN}. The response has the same layout
+ *       as for <i>freeze</i>. A node of cluster version 2 sends 0 as the export and the argument, and ignores both.
  *   <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
  *       total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 |
  *       payload} for each block. The totals are final only if {@code complete} is 1.
- *   <li><i>end</i> discards the captured state. The response is empty.
+ *   <li><i>end</i> discards the captured state, or ends the export's turn. The response is empty.
  * </ul>
  */
 final class BackupProtocol {
@@ -43,6 +44,9 @@ final class BackupProtocol {
      */
     static final long NO_BLOCK = -1;
 
+    /** A special argument for a prepare request, which makes the request wait for its turn in the {@link CutQueue}. */
+    static final long AWAIT_TURN = -1;
+
     private static final int VERSION = 2;
     private static final int MAX_REASON_LENGTH = 4_000;
 
@@ -51,7 +55,7 @@ final class BackupProtocol {
     /**
      * A request to a shard leader.
      *
-     * @param argument the freeze timeout in milliseconds, or the number of the first block to fetch
+     * @param argument a number whose meaning depends on the kind of request
      * @param prefix the prefix of the keys to export, which fills the rest of the message (since cluster version 2)
      */
     record Request(long export, int shard, long argument, Bytes prefix) {

@@ -9,6 +9,8 @@ import io.elastickv.embedded.internal.backup.LeaderCalls.Outcome;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +42,8 @@ import org.slf4j.LoggerFactory;
  * <p>No leader is asked to freeze (pause its writes) until every shard's leader has shown that it can reach a majority.
  * Otherwise, one shard without a majority would make every attempt to take the snapshot fail, and each attempt would
  * needlessly pause the writes of the other shards.
+ *
+ * <p>Concurrent exports take their cuts one after another, in the order that a {@link CutQueue} determines.
  */
 final class CutTaker {
 
@@ -75,15 +79,23 @@ final class CutTaker {
     private final Supplier<List<ShardRoute>> present;
     private final Bytes prefix;
     private final Pause pause;
+    private final long startMillis;
     private String problem = "";
+
+    /** The time by which every shard must have a leader. The deadline moves while the export waits for others. */
+    private long leadersNanos;
+
+    private long leaderWaitNanos;
 
     /**
      * Creates an instance that takes a consistent snapshot of the cluster's current shards.
      *
      * @param present supplies all shards that this node knows; called before each attempt
      * @param prefix the prefix of the keys to export
+     * @param startMillis the wall-clock time at which the export started; shards prefer earlier exports
      */
-    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, Pause pause) {
+    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, long startMillis, Pause pause) {
+        this.startMillis = Math.max(0, startMillis);
         this.prefix = prefix;
         this.calls = calls;
         this.present = present;
@@ -93,20 +105,27 @@ final class CutTaker {
     /**
      * Takes a consistent snapshot across all shards. All shards accept writes again when this method returns.
      *
-     * @param leadersNanos the deadline by which every shard must have a leader with a majority
-     * @param deadlineNanos the deadline for waiting for shards that are busy writing a checkpoint
+     * @param leadersDeadlineNanos the deadline by which every shard must have a leader with a majority; time that is
+     *     spent waiting for checkpoints and other exports does not count
+     * @param deadlineNanos the deadline for waiting for checkpoints and other exports
      * @throws ExportFailedException if a deadline passes or all attempts fail
      */
-    Cut take(long leadersNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
+    Cut take(long leadersDeadlineNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
+        leadersNanos = leadersDeadlineNanos;
+        leaderWaitNanos = leadersDeadlineNanos - System.nanoTime();
         long freezeMillis = FIRST_FREEZE_MILLIS;
-        for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-            Map<ShardRoute, String> leaders = awaitLeaders(leadersNanos, deadlineNanos);
-            Cut cut = attempt(leaders, freezeMillis);
+        for (int failures = 0; failures < ATTEMPTS; ) {
+            Cut cut = attemptInTurn(freezeMillis, deadlineNanos);
             if (cut != null) {
                 return cut;
             }
-            LOG.info("could not freeze all shards at the same time, attempt {} of {}: {}", attempt, ATTEMPTS, problem);
-            freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
+            LOG.info("could not freeze all shards at the same time: {}", problem);
+            if (!hasCollided()) {
+                failures++;
+                freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
+            } else if (System.nanoTime() - deadlineNanos >= 0) {
+                throw new ExportFailedException("other exports were in progress until the timeout: " + problem);
+            }
             // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
             pause.millis(ThreadLocalRandom.current().nextLong(freezeMillis / 2, freezeMillis));
         }
@@ -114,8 +133,59 @@ final class CutTaker {
                 + " attempts; the last attempt failed: " + problem);
     }
 
-    /** Polls the shards until each has a leader with a majority, and returns the leaders. */
-    private Map<ShardRoute, String> awaitLeaders(long leadersNanos, long deadlineNanos)
+    /**
+     * Returns whether the last attempt failed only because a shard was in use for another export or a checkpoint. That
+     * can happen after the queue was lost in a leader change, and with nodes of cluster version 2, which do not use the
+     * queue. The protocol has no codes for refusals, so this method recognizes the texts of all versions.
+     */
+    private boolean hasCollided() {
+        return problem.contains("is frozen already") || problem.contains("state cannot be");
+    }
+
+    /** Waits until the shards are ready and the export has its turn, and then tries once to take the cut. */
+    private @Nullable Cut attemptInTurn(long freezeMillis, long deadlineNanos)
+            throws ExportFailedException, InterruptedException {
+        long export = ThreadLocalRandom.current().nextLong();
+        // The turn has an ID of its own, because it must be ended before the export is.
+        long turn = ~export;
+        while (true) {
+            Map<ShardRoute, String> leaders = awaitLeaders(export, deadlineNanos);
+            Map.Entry<ShardRoute, String> queue = Collections.min(
+                    leaders.entrySet(), Comparator.comparingInt(leader -> firstSlotOf(leader.getKey())));
+            int shard = queue.getKey().id();
+            boolean keepPlace = false;
+            try {
+                Outcome<Standing> outcome = LeaderCalls.await(calls.ask(
+                        queue.getValue(),
+                        RpcMethods.BACKUP_PREPARE,
+                        new Request(turn, shard, BackupProtocol.AWAIT_TURN, prefix),
+                        remaining(deadlineNanos),
+                        BackupProtocol::standing));
+                if (outcome.value() != null) {
+                    return attempt(export, leaders, freezeMillis);
+                }
+                if (System.nanoTime() - deadlineNanos < 0) {
+                    pause.millis(PAUSE_MILLIS);
+                }
+                if (deadlineNanos - System.nanoTime() < PAUSE_MILLIS * 1_000_000) {
+                    throw new ExportFailedException("the timeout expired while earlier snapshots and backups were"
+                            + " being taken; use a longer timeout, or take fewer snapshots at the same time");
+                }
+                keepPlace = true;
+            } finally {
+                if (!keepPlace) {
+                    calls.end(queue.getValue(), turn, shard);
+                }
+            }
+        }
+    }
+
+    private static int firstSlotOf(ShardRoute shard) {
+        return shard.slots().isEmpty() ? KeySlot.COUNT : shard.slots().get(0).first();
+    }
+
+    /** Polls the shards until each has a leader with a majority and is ready for the export. Returns the leaders. */
+    private Map<ShardRoute, String> awaitLeaders(long export, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         while (true) {
             Map<ShardRoute, CompletableFuture<Outcome<Standing>>> asked = new LinkedHashMap<>();
@@ -134,7 +204,7 @@ final class CutTaker {
                             calls.ask(
                                     leader,
                                     RpcMethods.BACKUP_PREPARE,
-                                    new Request(0, shard.id(), 0, prefix),
+                                    new Request(export, shard.id(), startMillis, prefix),
                                     remaining(deadlineNanos),
                                     BackupProtocol::standing));
                 }
@@ -147,6 +217,10 @@ final class CutTaker {
                     BackupProtocol.Refusal refusal = outcome.refusal();
                     onlyBusy &= refusal != null && Objects.equals(refusal.leader(), leaders.get(one.getKey()));
                 }
+            }
+            if (onlyBusy) {
+                long nowNanos = System.nanoTime();
+                leadersNanos = nowNanos + Math.min(leaderWaitNanos, deadlineNanos - nowNanos);
             }
             if (missing.isEmpty()) {
                 return leaders;
@@ -171,8 +245,8 @@ final class CutTaker {
         return Math.max(1, Math.min(CALL_NANOS, deadlineNanos - System.nanoTime()));
     }
 
-    private @Nullable Cut attempt(Map<ShardRoute, String> leaders, long freezeMillis) throws InterruptedException {
-        long export = ThreadLocalRandom.current().nextLong();
+    private @Nullable Cut attempt(long export, Map<ShardRoute, String> leaders, long freezeMillis)
+            throws InterruptedException {
         boolean taken = false;
         try {
             Map<ShardRoute, Standing> frozen =

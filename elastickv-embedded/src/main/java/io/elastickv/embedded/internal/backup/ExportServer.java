@@ -45,32 +45,21 @@ final class ExportServer {
      */
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
-    /**
-     * How long a shard starts no checkpoint after the exporting node has asked the shard to prepare for an export. Well
-     * within this time, the exporting node either asks again or takes the next step, which is to ask the shard to pause
-     * its writes.
-     */
-    private static final long RESERVED_NANOS = 2_000_000_000L;
-
-    /**
-     * The time after an export during which the shard refuses the next export, so that a checkpoint can start. Without
-     * this gap, back-to-back exports (including consistent scans, which are implemented as exports) would prevent
-     * checkpoints, and the log would grow without bound.
-     */
-    private static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
+    /** The export ID in the prepare requests of a node that runs cluster version 2. */
+    private static final long UNKNOWN_EXPORT = 0;
 
     private static final String SUFFIX = ".spool";
 
     private record Id(long export, int shard) {}
 
+    /** A queue, and the event loop on which the queue must be used. */
+    private record Turns(EventLoop loop, CutQueue queue) {}
+
     private final IntFunction<@Nullable ExportableShard> shards;
     private final ShardExport.SpoolContext context;
     private final Map<Id, ShardExport> exports = new ConcurrentHashMap<>();
-    /** For each shard, the time until which no checkpoint may start because an export is about to read the shard. */
-    private final Map<Integer, Long> reservedNanos = new ConcurrentHashMap<>();
-
-    /** For each shard, the time until which exports are refused so that a checkpoint can start. */
-    private final Map<Integer, Long> checkpointGapEndNanos = new ConcurrentHashMap<>();
+    private final Map<Integer, ViewReservations> reservationsByShard = new ConcurrentHashMap<>();
+    private final Map<Integer, Turns> turnsByShard = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
@@ -122,10 +111,19 @@ final class ExportServer {
                 reply.refused("the replica is not the leader");
                 return;
             }
-            if (shard.excerpt().apply(UnsafeBytes.array(request.prefix())).isEmpty()
-                    && !reserve(request.shard(), shard)) {
-                reply.refused("a checkpoint is being written");
+            if (request.argument() == BackupProtocol.AWAIT_TURN) {
+                awaitTurn(request, group, reply);
                 return;
+            }
+            if (shard.excerpt().apply(UnsafeBytes.array(request.prefix())).isEmpty()) {
+                if (!reservationsOf(request.shard()).reserve(request.export(), request.argument(), System.nanoTime())) {
+                    reply.refused("an earlier backup or scan is using the shard");
+                    return;
+                }
+                if (shard.busy().getAsBoolean()) {
+                    reply.refused("a checkpoint is being written");
+                    return;
+                }
             }
             group.read(new ReadCallback() {
                 @Override
@@ -146,21 +144,18 @@ final class ExportServer {
         });
     }
 
-    /**
-     * Reserves the shard for an export, which keeps new checkpoints from starting. Returns whether the export can take
-     * its snapshot of the shard immediately.
-     *
-     * <p>If the previous export ended only a short time ago, this method does not reserve the shard and returns false.
-     * This gives a checkpoint the chance to start between two exports.
-     */
-    private boolean reserve(int id, ExportableShard shard) {
-        long now = System.nanoTime();
-        if (now - checkpointGapEndNanos.getOrDefault(id, now) < 0) {
-            return false;
+    private ViewReservations reservationsOf(int shard) {
+        return reservationsByShard.computeIfAbsent(shard, any -> new ViewReservations(System.nanoTime()));
+    }
+
+    private void awaitTurn(Request request, ReplicaGroup group, ShardExport.Reply reply) {
+        EventLoop loop = group.loop();
+        Turns turns = turnsByShard.get(request.shard());
+        if (turns == null || !turns.loop.equals(loop)) {
+            turns = new Turns(loop, new CutQueue(loop::tickAt, loop.nowNanos()));
+            turnsByShard.put(request.shard(), turns);
         }
-        checkpointGapEndNanos.remove(id);
-        reservedNanos.put(id, now + RESERVED_NANOS);
-        return !shard.busy().getAsBoolean();
+        turns.queue.await(request.export(), reply, loop.nowNanos());
     }
 
     private void freeze(String from, ByteBuffer payload, Responder responder) {
@@ -169,7 +164,12 @@ final class ExportServer {
             ShardExport.Reply reply = reply(shard.group(), responder);
             Id id = new Id(request.export(), request.shard());
             String name = String.format("%016x-%d", request.export(), request.shard());
-            ShardExport export = new ShardExport(name, shard, UnsafeBytes.array(request.prefix()), context);
+            ShardExport export = new ShardExport(
+                    name,
+                    shard,
+                    UnsafeBytes.array(request.prefix()),
+                    context,
+                    () -> reservationsOf(request.shard()).viewClosed(System.nanoTime()));
             if (closed || exports.putIfAbsent(id, export) != null) {
                 reply.refused("the export has already started, or the node is closing");
                 return;
@@ -183,6 +183,7 @@ final class ExportServer {
         Request request = BackupProtocol.request(payload);
         ShardExport export = find(request, responder);
         if (export != null) {
+            cancelReservation(request);
             onLoop(request, responder, shard -> export.release(reply(shard.group(), responder)));
         }
     }
@@ -202,12 +203,19 @@ final class ExportServer {
         ShardExport export = exports.remove(new Id(request.export(), request.shard()));
         if (export != null) {
             export.end("the export was ended by the node that started it");
-            if (export.hasHeldState()) {
-                checkpointGapEndNanos.put(request.shard(), System.nanoTime() + CHECKPOINT_GAP_NANOS);
-                reservedNanos.remove(request.shard());
-            }
+        }
+        cancelReservation(request);
+        Turns turns = turnsByShard.get(request.shard());
+        if (turns != null) {
+            turns.loop.executeUnlessEnded(() -> turns.queue.leave(request.export(), turns.loop.nowNanos()));
         }
         responder.reply(new byte[0]);
+    }
+
+    private void cancelReservation(Request request) {
+        ViewReservations reservations = reservationsOf(request.shard());
+        reservations.cancel(request.export());
+        reservations.cancel(UNKNOWN_EXPORT);
     }
 
     private @Nullable ShardExport find(Request request, Responder responder) {
@@ -277,8 +285,8 @@ final class ExportServer {
      * never start on a node that is always writing a checkpoint of some shard.
      */
     boolean isReserved(int shard) {
-        Long until = reservedNanos.get(shard);
-        if (until != null && System.nanoTime() - until < 0) {
+        ViewReservations reservations = reservationsByShard.get(shard);
+        if (reservations != null && reservations.isReserved(System.nanoTime())) {
             return true;
         }
         for (Map.Entry<Id, ShardExport> export : exports.entrySet()) {

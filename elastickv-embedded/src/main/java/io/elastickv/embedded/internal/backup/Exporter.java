@@ -80,11 +80,12 @@ final class Exporter {
             Path target, Bytes prefix, String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
         BackupWriter.checkAbsent(files, target);
         String problem = "the timeout expired before the export could start";
+        long startMillis = wallMillis.getAsLong();
         try {
             for (int attempt = 1; attempt <= ATTEMPTS && nanoTime.getAsLong() - deadlineNanos < 0; attempt++) {
                 long cutNanos = Math.min(CUT_NANOS, deadlineNanos - nanoTime.getAsLong());
-                Cut cut =
-                        new CutTaker(calls, shards, prefix, pause).take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
+                Cut cut = new CutTaker(calls, shards, prefix, startMillis, pause)
+                        .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
                     return fetch(cut, target, clusterId, deadlineNanos);
                 } catch (ExportFailedException e) {

@@ -52,6 +52,7 @@ final class ShardExport {
     private final ExportableShard shard;
     private final ReplicaGroup group;
     private final SpoolContext context;
+    private final Runnable onViewClosed;
     private final byte[] prefix;
     private final List<byte[]> wanted;
 
@@ -74,8 +75,10 @@ final class ShardExport {
      * Creates an export that has not started yet.
      *
      * @param name the name that is used in log messages and for the temporary file
+     * @param onViewClosed is called when the export has read all entries of a copy-on-write view and closes the view
      */
-    ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context) {
+    ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context, Runnable onViewClosed) {
+        this.onViewClosed = onViewClosed;
         this.prefix = prefix;
         this.wanted = BackupContents.prefixesFor(prefix);
         this.name = name;
@@ -98,14 +101,6 @@ final class ShardExport {
     /** Returns whether this export currently holds a copy-on-write view of the replica's state. */
     boolean holdsState() {
         return capture != null && !copied;
-    }
-
-    /**
-     * Returns whether this export used a copy-on-write view of the replica's state and has written all its entries to
-     * the temporary file.
-     */
-    boolean hasHeldState() {
-        return complete && !copied;
     }
 
     /** Pauses the shard's writes and takes a snapshot of its state. Must be called on the event loop. */
@@ -253,6 +248,9 @@ final class ShardExport {
             }
             if (!builder.isEmpty()) {
                 to.add(builder.build());
+            }
+            if (!copied) {
+                onViewClosed.run();
             }
             state.close();
             capture = null;

@@ -15,7 +15,10 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +30,7 @@ class CutTakerTest {
 
     private final List<ShardRoute> shards = new ArrayList<>();
     private final List<String> asked = new ArrayList<>();
+    private final Set<Long> turns = new HashSet<>();
     private long paused;
     private Leaders leaders = (node, method, request) -> granted(request);
 
@@ -66,7 +70,14 @@ class CutTakerTest {
 
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));
-        asked.add(nameOf(method) + " " + request.shard() + " at " + node);
+        if (method == RpcMethods.BACKUP_PREPARE && request.argument() == BackupProtocol.AWAIT_TURN) {
+            turns.add(request.export());
+        }
+        String name = nameOf(method);
+        if (turns.contains(request.export())) {
+            name = method == RpcMethods.BACKUP_END ? "leave" : "queue";
+        }
+        asked.add(name + " " + request.shard() + " at " + node);
         byte[] answer = method == RpcMethods.BACKUP_END ? new byte[0] : leaders.answer(node, method, request);
         if (answer == null) {
             callback.failure(RpcFailure.NO_ANSWER);
@@ -81,6 +92,7 @@ class CutTakerTest {
                         new LeaderCalls(this::call),
                         () -> List.copyOf(shards),
                         Bytes.empty(),
+                        1,
                         millis -> paused += millis)
                 .take(now + SECOND / 5, now + SECOND);
     }
@@ -93,12 +105,14 @@ class CutTakerTest {
                         "prepare 0 at n0",
                         "prepare 1 at n1",
                         "prepare 2 at n2",
+                        "queue 0 at n0",
                         "freeze 0 at n0",
                         "freeze 1 at n1",
                         "freeze 2 at n2",
                         "release 0 at n0",
                         "release 1 at n1",
-                        "release 2 at n2");
+                        "release 2 at n2",
+                        "leave 0 at n0");
         assertThat(cut.parts()).hasSize(3);
         assertThat(cut.parts().get(2)).isEqualTo(new CutTaker.Part(2, "n2", new Standing(1, 12, 1000, slots(2))));
     }
@@ -144,7 +158,7 @@ class CutTakerTest {
                         ? BackupProtocol.encode(new Refusal(1, "n1", "the log did not come to rest in time"))
                         : granted(request);
         take();
-        assertThat(asked.subList(6, 9)).containsExactly("end 0 at n0", "end 1 at n1", "end 2 at n2");
+        assertThat(asked.subList(7, 10)).containsExactly("end 0 at n0", "end 1 at n1", "end 2 at n2");
         assertThat(asked).filteredOn(call -> call.startsWith("release")).hasSize(3);
     }
 
@@ -159,6 +173,38 @@ class CutTakerTest {
                 .hasMessageContaining("shard 2: node n2: it does not lead any more");
         assertThat(asked).filteredOn(call -> call.equals("end 2 at n2")).hasSize(5);
         assertThat(paused).isBetween(1_000L, 5_000L);
+    }
+
+    @Test
+    void anExportKeepsItsPlaceAndFreezesNothingUntilItHasItsTurn() throws Exception {
+        int[] requests = new int[1];
+        leaders = (node, method, request) -> request.argument() == BackupProtocol.AWAIT_TURN && requests[0]++ < 9
+                ? BackupProtocol.encode(new Refusal(1, "n0", "earlier snapshots are waiting"))
+                : granted(request);
+        take();
+        assertThat(turns).hasSize(1);
+        assertThat(asked)
+                .filteredOn(call -> !call.startsWith("prepare"))
+                .startsWith(Collections.nCopies(10, "queue 0 at n0").toArray(String[]::new));
+    }
+
+    @Test
+    void anExportThatTimesOutLeavesTheQueue() {
+        leaders = (node, method, request) -> request.argument() == BackupProtocol.AWAIT_TURN
+                ? BackupProtocol.encode(new Refusal(1, "n0", "earlier snapshots are waiting"))
+                : granted(request);
+        assertThatThrownBy(this::take).hasMessageContaining("use a longer timeout");
+        assertThat(asked).endsWith("leave 0 at n0").noneMatch(call -> call.startsWith("freeze"));
+    }
+
+    @Test
+    void collisionsWithNodesThatDoNotQueueAreNotCountedAsAttempts() throws Exception {
+        int[] freezes = new int[1];
+        leaders = (node, method, request) ->
+                method == RpcMethods.BACKUP_FREEZE && request.shard() == 1 && freezes[0]++ < 20
+                        ? BackupProtocol.encode(new Refusal(1, "n1", "the group is frozen already"))
+                        : granted(request);
+        assertThat(take().parts()).hasSize(3);
     }
 
     @Test

@@ -352,6 +352,20 @@ class ExportServerTest {
     }
 
     @Test
+    void aSecondExportGetsItsTurnWhenTheFirstEndsItsTurn() {
+        ask(RpcMethods.BACKUP_PREPARE, BackupProtocol.AWAIT_TURN).granted();
+        Answer second = new Answer();
+        Request request = new Request(EXPORT + 1, SHARD, BackupProtocol.AWAIT_TURN);
+        handlers.get(RpcMethods.BACKUP_PREPARE).handle("n8", ByteBuffer.wrap(BackupProtocol.encode(request)), second);
+        replica.manual.run();
+        assertThat(second.bytes).isNull();
+
+        ask(RpcMethods.BACKUP_END, 0);
+        replica.manual.run();
+        second.granted();
+    }
+
+    @Test
     void theStateIsClaimedWhileItIsHeld() {
         cut();
         assertThat(server.isReserved(SHARD)).isTrue();

@@ -1,0 +1,64 @@
+package io.elastickv.embedded.internal.backup;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Decides who may open the next copy-on-write view of one shard, which supports only one view at a time. Checkpoints
+ * and all exports, except those of small maps, need such a view.
+ *
+ * <p>An export needs the views of all shards at once. Every shard therefore prefers the export that started first,
+ * which makes all shards choose the same export. The start times come from the clocks of the exporting nodes. A wrong
+ * clock affects only the order. Thread-safe.
+ */
+final class ViewReservations {
+    /**
+     * How long a reservation lasts. Well within this time, the exporting node either renews the reservation or asks the
+     * shard to pause its writes.
+     */
+    static final long RESERVED_NANOS = 2_000_000_000L;
+
+    /**
+     * The time after an export's view during which the shard refuses the next export, so that a checkpoint can start.
+     * Without this gap, back-to-back exports (including consistent scans, which are implemented as exports) would
+     * prevent checkpoints, and the log would grow without bound.
+     */
+    static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
+
+    private record Reservation(long export, long startMillis, long renewedNanos) {}
+
+    private static final Comparator<Reservation> OLDEST_FIRST =
+            Comparator.comparingLong(Reservation::startMillis).thenComparingLong(Reservation::export);
+
+    private final Map<Long, Reservation> reservations = new HashMap<>();
+    private long gapEndNanos;
+
+    ViewReservations(long nowNanos) {
+        gapEndNanos = nowNanos;
+    }
+
+    /** Creates or renews a reservation. Returns whether the export is the next to open a view. */
+    synchronized boolean reserve(long export, long startMillis, long nowNanos) {
+        Reservation own = new Reservation(export, startMillis, nowNanos);
+        reservations.put(export, own);
+        return isReserved(nowNanos)
+                && reservations.values().stream().allMatch(other -> OLDEST_FIRST.compare(own, other) <= 0);
+    }
+
+    /** Removes the reservation of an export, if there is one. */
+    synchronized void cancel(long export) {
+        reservations.remove(export);
+    }
+
+    /** Records that an export has closed its view. */
+    synchronized void viewClosed(long nowNanos) {
+        gapEndNanos = nowNanos + CHECKPOINT_GAP_NANOS;
+    }
+
+    /** Returns whether the next view belongs to an export rather than to a checkpoint. */
+    synchronized boolean isReserved(long nowNanos) {
+        reservations.values().removeIf(reservation -> nowNanos - reservation.renewedNanos >= RESERVED_NANOS);
+        return !reservations.isEmpty() && nowNanos - gapEndNanos >= 0;
+    }
+}
