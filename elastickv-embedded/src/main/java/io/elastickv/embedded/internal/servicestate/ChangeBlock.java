@@ -5,13 +5,17 @@ import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.nio.ByteBuffer;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.UUID;
 
 /**
- * Describes a system entry that holds consecutive changes from the history of a watch. The entry is in the slot of its
- * first change. The entry's key contains all components of this record, so a history can be indexed without reading any
- * values.
+ * Describes a system entry that holds consecutive changes from the history of a watch. The entry's key contains all
+ * components of this record, so a history can be indexed without reading any values.
+ *
+ * <p>The entry is in the highest slot of its changes. The blocks of a busy watch therefore gather in a few slots, whose
+ * size stays steady. Blocks in random slots would make the storage engine shrink and grow its tables repeatedly. A
+ * merge moves the lowest slots first, so it does not copy a block that must then stay behind.
  *
  * <p>A block with a single change has the format of cluster version 2. A block with several changes has a longer key,
  * and requires cluster version 3.
@@ -59,7 +63,20 @@ record ChangeBlock(
     /** Stores one or more changes, which must be ordered by position, as a new block. */
     static ChangeBlock write(SystemEntries entries, UUID watch, List<RecordedChange> changes) {
         RecordedChange first = changes.get(0);
-        byte[] key = ReservedKeys.system(ReservedKeys.CHANGE, first.position().slot(), nameOf(watch, changes));
+        ChangePosition last = changes.get(changes.size() - 1).position();
+        IntSummaryStatistics slots =
+                changes.stream().mapToInt(change -> change.position().slot()).summaryStatistics();
+        int bytes = changes.stream().mapToInt(RecordedChange::bytes).sum();
+        byte[] name = ByteWriter.encode(out -> {
+            out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
+            out.putLong(first.position().version()).putLong(first.position().ordinal());
+            out.putLong(first.millis()).putInt(bytes - RecordedChange.OVERHEAD_BYTES);
+            if (changes.size() > 1) {
+                out.putLong(last.version()).putLong(last.ordinal());
+                out.putShort(slots.getMin()).putShort(slots.getMax());
+            }
+        });
+        byte[] key = ReservedKeys.system(ReservedKeys.CHANGE, slots.getMax(), name);
         if (changes.size() == 1) {
             entries.put(key, first.change(), 0);
         } else {
@@ -73,28 +90,6 @@ record ChangeBlock(
                     0);
         }
         return ofKey(key);
-    }
-
-    private static byte[] nameOf(UUID watch, List<RecordedChange> changes) {
-        RecordedChange first = changes.get(0);
-        ChangePosition last = changes.get(changes.size() - 1).position();
-        return ByteWriter.encode(out -> {
-            int bytes = 0;
-            int lowestSlot = Integer.MAX_VALUE;
-            int highestSlot = 0;
-            for (RecordedChange change : changes) {
-                bytes += change.bytes();
-                lowestSlot = Math.min(lowestSlot, change.position().slot());
-                highestSlot = Math.max(highestSlot, change.position().slot());
-            }
-            out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
-            out.putLong(first.position().version()).putLong(first.position().ordinal());
-            out.putLong(first.millis()).putInt(bytes - RecordedChange.OVERHEAD_BYTES);
-            if (changes.size() > 1) {
-                out.putLong(last.version()).putLong(last.ordinal());
-                out.putShort(lowestSlot).putShort(highestSlot);
-            }
-        });
     }
 
     boolean hasOneChange() {
