@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the value
  * @param kind the kind of event
  * @param key the changed key, or null for {@code RESET} and {@code SYNCED}
- * @param value the new value for {@code PUT}, or null for all other kinds
+ * @param value the new value for {@code PUT}, or null for all other kinds; a watch
+ *     {@linkplain Watch#withPreviousValues() with previous values} also has a value for {@code DELETE} and
+ *     {@code EXPIRE}
  * @param version the version of the change, which is never less than the version of the key's previous change; 0 for
  *     {@code RESET} and {@code SYNCED}
  * @param cursor the position after this event; pass it to {@link Watch#from} to resume with the next event

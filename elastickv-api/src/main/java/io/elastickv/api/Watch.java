@@ -58,7 +58,7 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      *
      * @param cursor a cursor from {@link Change#cursor()}, {@link #now()} or {@link WatchCursor#of}
      * @return the new watch
-     * @throws IllegalArgumentException if the cursor is damaged or belongs to a watch on other keys
+     * @throws IllegalArgumentException if the cursor is damaged or belongs to a different watch
      */
     Watch<K, V> from(WatchCursor cursor);
 
@@ -70,6 +70,30 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      * @return the new watch
      */
     Watch<K, V> withState();
+
+    /**
+     * Returns a watch that also reports the value that a key had before each change. The {@link Change#value() value}
+     * of each {@code PUT}, {@code DELETE} and {@code EXPIRE} event is a {@link ValueChange}, and is never null.
+     *
+     * <pre>{@code
+     * prices.watch().withPreviousValues().listen(change -> {
+     *     if (change.kind() == Change.Kind.DELETE) {
+     *         System.out.println(change.key() + " cost " + change.value().previous());
+     *     }
+     * });
+     * }</pre>
+     *
+     * <p>The new watch keeps the options of this watch, but has its own history and its own cursors. Call {@link #from}
+     * after this method, with a cursor of a watch that reports previous values. During a rolling upgrade from a release
+     * without this method, the new watch behaves as if the cluster were unavailable.
+     *
+     * @return the new watch
+     * @throws IllegalStateException if this watch starts at a cursor, or already reports previous values
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default Watch<K, ValueChange<V>> withPreviousValues() {
+        throw new UnsupportedOperationException("withPreviousValues");
+    }
 
     /**
      * Returns a watch that skips each change whose key or value cannot be decoded. By default, such a change ends the

@@ -2,13 +2,19 @@ package io.elastickv.embedded.internal.client.watch;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.BlockWatchCommand;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.HistoryCommand;
+import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.Feeds;
 import java.time.Duration;
@@ -35,6 +41,17 @@ public final class ChangePolls {
 
     static final long RETRY_NANOS = 100_000_000L;
 
+    /** The number of changes in one response from which a watch counts as busy. */
+    private static final int BUSY_CHANGES = 8;
+
+    private static final long BUSY_PAUSE_NANOS = 10_000_000L;
+
+    /**
+     * The size of a response from which a watch polls again at once. This is half the size at which a shard cuts a
+     * response short, measured as the shard measures its history.
+     */
+    private static final long CATCH_UP_BYTES = 128 << 10;
+
     /**
      * The timeout of a poll. A shard delays its response for up to a second while it waits for changes, so polls cannot
      * use the application's request timeout, which may be shorter.
@@ -47,12 +64,13 @@ public final class ChangePolls {
      */
     record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
 
-    private record Place(UUID watch, List<CursorRange> ranges) {}
+    /** Subscribers share a poll if they have the same key. */
+    private record PollKey(UUID watch, List<CursorRange> ranges) {}
 
     private final Store store;
     private final Executor listeners;
     private final Supplier<String> clusterId;
-    private final Map<Place, List<Receiver>> polls = new HashMap<>();
+    private final Map<PollKey, List<Receiver>> polls = new HashMap<>();
 
     /**
      * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
@@ -100,12 +118,12 @@ public final class ChangePolls {
 
     /**
      * Returns a cursor that points just after the latest changes of {@code keys}. A shard that does not record the
-     * changes of these keys yet is first told to do so.
+     * changes of these keys yet is first asked to record them.
      */
-    CompletableFuture<Cursor> now(Store by, KeySelector keys) {
+    CompletableFuture<Cursor> now(Store store, KeySelector keys) {
         SlotRange watched = slotsOf(keys);
-        return Futures.all(by.byOwner(watched.first(), watched.last()).stream()
-                        .map(slots -> heads(by, keys, slots.first(), slots.last(), new ArrayList<>())))
+        return Futures.all(store.byOwner(watched.first(), watched.last()).stream()
+                        .map(slots -> latestPositions(store, keys, slots.first(), slots.last(), new ArrayList<>())))
                 .thenApply(all -> {
                     waitTimedOut = false;
                     return new Cursor(
@@ -115,76 +133,120 @@ public final class ChangePolls {
                 });
     }
 
-    private static CompletableFuture<List<CursorRange>> heads(
-            Store by, KeySelector keys, int first, int last, List<CursorRange> found) {
-        return ask(
-                        by,
+    private static CompletableFuture<List<CursorRange>> latestPositions(
+            Store store, KeySelector keys, int first, int last, List<CursorRange> found) {
+        return query(
+                        store,
                         new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW)), false),
-                        by.deadlineNanos())
+                        store.deadlineNanos())
                 .thenCompose(answer -> {
                     answer.parts().forEach(part -> found.add(part.next()));
                     int reached = found.get(found.size() - 1).last();
                     return reached < last
-                            ? heads(by, keys, reached + 1, last, found)
+                            ? latestPositions(store, keys, reached + 1, last, found)
                             : CompletableFuture.completedFuture(found);
                 });
     }
 
-    private static CompletableFuture<Changes> ask(Store by, SlotQuery.Changes query, long deadlineNanos) {
-        return by.until(deadlineNanos)
+    /** Sends a query for changes. Registers the watch and repeats the query if the shard asks for a registration. */
+    private static CompletableFuture<Changes> query(Store store, SlotQuery.Changes query, long deadlineNanos) {
+        if (query.keys().previousValues() && !store.isActive(ClusterVersion.THIRD)) {
+            return pauseForUpgrade(store, deadlineNanos).thenCompose(paused -> query(store, query, deadlineNanos));
+        }
+        return store.until(deadlineNanos)
                 .read(query, Changes.class)
                 .thenCompose(answer -> answer.status() != Changes.Status.UNWATCHED
                         ? CompletableFuture.completedFuture(answer)
-                        : by.until(deadlineNanos)
-                                .write(new WatchCommand(query.slot(), query.keys()))
-                                .thenCompose(done -> ask(by, query, deadlineNanos)));
+                        : store.until(deadlineNanos)
+                                .write(registration(store, query))
+                                .thenCompose(done -> query(store, query, deadlineNanos)));
     }
 
-    void poll(UUID watch, SlotQuery.Changes query, Receiver receiver) {
-        Place place = new Place(watch, query.ranges());
+    private static HistoryCommand registration(Store store, SlotQuery.Changes query) {
+        return store.isActive(ClusterVersion.THIRD)
+                ? new BlockWatchCommand(query.slot(), query.keys())
+                : new WatchCommand(query.slot(), query.keys());
+    }
+
+    /** Waits briefly for cluster version 3. A node that has just started may not know the cluster's version yet. */
+    private static CompletableFuture<Boolean> pauseForUpgrade(Store store, long deadlineNanos) {
+        if (store.hasEnded() || deadlineNanos - store.nanoTime() < RETRY_NANOS) {
+            return CompletableFuture.failedFuture(new UnavailableException(
+                    "a watch with previous values needs a running node and cluster version 3; wait until the cluster"
+                            + " has formed and all nodes have been upgraded"));
+        }
+        CompletableFuture<Boolean> paused = new CompletableFuture<>();
+        store.after(RETRY_NANOS, () -> paused.complete(true));
+        return paused;
+    }
+
+    /**
+     * Returns the time to wait after a response before the next poll. A poll costs as much as several writes, so a busy
+     * watch lets changes accumulate. A quiet watch and a watch that has to catch up poll again at once.
+     */
+    static long pauseAfter(Changes response) {
+        int changes = 0;
+        long bytes = 0;
+        for (Changes.Part part : response.parts()) {
+            for (KeyChange change : part.changes()) {
+                changes++;
+                bytes += StateProgress.ENTRY_OVERHEAD_BYTES + ByteWriter.sizeOf(change);
+                if (bytes >= CATCH_UP_BYTES) {
+                    return 0;
+                }
+            }
+        }
+        return changes >= BUSY_CHANGES ? BUSY_PAUSE_NANOS : 0;
+    }
+
+    /** Starts a poll after the given pause, or adds the receiver to an equal poll that is already in progress. */
+    void poll(UUID watch, SlotQuery.Changes query, long pauseNanos, Receiver receiver) {
+        PollKey pollKey = new PollKey(watch, query.ranges());
         boolean first;
         synchronized (this) {
-            first = !polls.containsKey(place);
-            polls.computeIfAbsent(place, any -> new ArrayList<>()).add(receiver);
+            first = !polls.containsKey(pollKey);
+            polls.computeIfAbsent(pollKey, any -> new ArrayList<>()).add(receiver);
         }
-        if (first) {
-            run(place, query);
+        if (first && pauseNanos > 0) {
+            store.after(pauseNanos, () -> run(pollKey, query));
+        } else if (first) {
+            run(pollKey, query);
         }
     }
 
-    private void run(Place place, SlotQuery.Changes query) {
-        if (!isWanted(place)) {
+    private void run(PollKey pollKey, SlotQuery.Changes query) {
+        if (!isWanted(pollKey)) {
             return;
         }
         Futures.consume(
-                ask(store, query, store.deadlineNanos()),
+                query(store, query, store.deadlineNanos()),
                 answer -> {
                     if (answer.status() == Changes.Status.NOTHING_NEW) {
-                        run(place, query);
+                        run(pollKey, query);
                     } else {
-                        take(place).forEach(receiver -> receiver.answer.accept(answer));
+                        take(pollKey).forEach(receiver -> receiver.answer.accept(answer));
                     }
                 },
                 failure -> {
                     LOG.debug("the changes of slot {} could not be read; retrying", query.slot(), failure);
                     if (store.hasEnded()) {
-                        take(place).forEach(receiver -> receiver.end.accept(failure));
+                        take(pollKey).forEach(receiver -> receiver.end.accept(failure));
                     } else {
-                        store.after(RETRY_NANOS, () -> run(place, query));
+                        store.after(RETRY_NANOS, () -> run(pollKey, query));
                     }
                 });
     }
 
-    private synchronized boolean isWanted(Place place) {
-        List<Receiver> receivers = take(place);
+    private synchronized boolean isWanted(PollKey pollKey) {
+        List<Receiver> receivers = take(pollKey);
         receivers.removeIf(receiver -> !receiver.wanted.getAsBoolean());
         if (!receivers.isEmpty()) {
-            polls.put(place, receivers);
+            polls.put(pollKey, receivers);
         }
         return !receivers.isEmpty();
     }
 
-    private synchronized List<Receiver> take(Place place) {
-        return Objects.requireNonNull(polls.remove(place));
+    private synchronized List<Receiver> take(PollKey pollKey) {
+        return Objects.requireNonNull(polls.remove(pollKey));
     }
 }

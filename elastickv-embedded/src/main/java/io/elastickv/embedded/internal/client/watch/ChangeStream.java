@@ -81,8 +81,9 @@ final class ChangeStream<K, V> {
         this.cursor = cursor;
     }
 
+    /** Starts to fetch the changes after the cursor, or starts a reset if the cursor cannot be used. */
     void follow() {
-        if (cursor.ranges().isEmpty() || isOfAnotherCluster()) {
+        if (cursor.ranges().isEmpty() || isCursorOfAnotherCluster()) {
             reset();
         } else {
             newGeneration();
@@ -90,7 +91,7 @@ final class ChangeStream<K, V> {
         }
     }
 
-    private boolean isOfAnotherCluster() {
+    private boolean isCursorOfAnotherCluster() {
         String here = polls.clusterId();
         return !here.isEmpty() && !here.equals(cursor.clusterId());
     }
@@ -107,26 +108,28 @@ final class ChangeStream<K, V> {
         List<CursorRange> watched = cursor.ranges();
         int first = Math.max(from, watched.get(0).first());
         int last = Math.min(to, watched.get(watched.size() - 1).last());
-        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last(), false));
+        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last(), false, 0));
     }
 
-    private void poll(int first, int last, boolean large) {
+    private void poll(int first, int last, boolean large, long pauseNanos) {
         Object requested = generation;
-        long requestedNanos = polls.store().nanoTime();
+        long requestedNanos = polls.store().nanoTime() + pauseNanos;
         BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
-        Consumer<Changes> take = answer -> submit(requested, () -> take(answer, first, last, requestedNanos));
+        Consumer<Changes> onResponse =
+                answer -> submit(requested, () -> onResponse(answer, first, last, requestedNanos));
         polls.poll(
                 watch,
                 new SlotQuery.Changes(keys, cursor.within(first, last), large),
-                new ChangePolls.Receiver(wanted, take, this::end));
+                pauseNanos,
+                new ChangePolls.Receiver(wanted, onResponse, this::end));
     }
 
     private void end(Throwable failure) {
         delivery.submit(() -> delivery.fail(failure));
     }
 
-    private void take(Changes answer, int first, int last, long requestedNanos) {
-        if (answer.status() == Changes.Status.TOO_OLD || isOfAnotherCluster()) {
+    private void onResponse(Changes answer, int first, int last, long requestedNanos) {
+        if (answer.status() == Changes.Status.TOO_OLD || isCursorOfAnotherCluster()) {
             reset();
             return;
         }
@@ -148,9 +151,13 @@ final class ChangeStream<K, V> {
                     // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
                     // is the bottleneck, so request a large response next. For a slower subscriber, a large response
                     // would only occupy memory.
-                    poll(first, reached, polls.store().nanoTime() - arrivedNanos < arrivedNanos - requestedNanos);
+                    poll(
+                            first,
+                            reached,
+                            polls.store().nanoTime() - arrivedNanos < arrivedNanos - requestedNanos,
+                            ChangePolls.pauseAfter(answer));
                 }
-                markIfSynced();
+                deliverSyncedIfComplete();
             });
         }
     }
@@ -162,15 +169,20 @@ final class ChangeStream<K, V> {
         if (state != null) {
             state.changeDelivered(key);
         }
-        return switch (change.kind()) {
-            case PUT -> put(key, UnsafeBytes.wrap(change.value()), version);
-            case DELETE -> new Change<>(Change.Kind.DELETE, decoder.key(key), null, version, shownCursor());
-            case EXPIRE -> new Change<>(Change.Kind.EXPIRE, decoder.key(key), null, version, shownCursor());
+        Change.Kind kind = switch (change.kind()) {
+            case PUT -> Change.Kind.PUT;
+            case DELETE -> Change.Kind.DELETE;
+            case EXPIRE -> Change.Kind.EXPIRE;
         };
+        byte[] stored = change.previous();
+        Bytes previous = stored == null ? null : UnsafeBytes.wrap(stored);
+        Bytes current = kind == Change.Kind.PUT ? UnsafeBytes.wrap(change.value()) : null;
+        return new Change<>(
+                kind, decoder.key(key), decoder.valueOfChange(key, previous, current), version, eventCursor());
     }
 
     private Change<K, V> put(Bytes key, Bytes value, long version) {
-        return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, shownCursor());
+        return new Change<>(Change.Kind.PUT, decoder.key(key), decoder.value(key, value), version, eventCursor());
     }
 
     /**
@@ -179,19 +191,19 @@ final class ChangeStream<K, V> {
      * Its data is incomplete in between, so this method then returns an empty cursor. Resuming from an empty cursor
      * starts another reset.
      */
-    private Cursor shownCursor() {
+    private Cursor eventCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
     }
 
-    private void mark(Change.Kind kind, Runnable then) {
-        delivery.add(List.of(kind), same -> new Change<>(kind, null, null, 0, shownCursor()), then);
+    private void deliverMarker(Change.Kind kind, Runnable then) {
+        delivery.add(List.of(kind), same -> new Change<>(kind, null, null, 0, eventCursor()), then);
     }
 
     private void reset() {
         newGeneration();
         StateProgress progress = new StateProgress();
         state = progress;
-        mark(
+        deliverMarker(
                 Change.Kind.RESET,
                 () -> retry(this::now, start -> {
                     cursor = start;
@@ -206,7 +218,7 @@ final class ChangeStream<K, V> {
     private void sendState(StateProgress progress, EntryPage.@Nullable Source source) {
         if (source == null) {
             pollEachShard(progress.endStep(KeySlot.COUNT), KeySlot.COUNT - 1);
-            markIfSynced();
+            deliverSyncedIfComplete();
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
@@ -238,11 +250,11 @@ final class ChangeStream<K, V> {
         }
     }
 
-    private void markIfSynced() {
+    private void deliverSyncedIfComplete() {
         if (state != null && state.isComplete()) {
             state = null;
             newGeneration();
-            mark(Change.Kind.SYNCED, this::follow);
+            deliverMarker(Change.Kind.SYNCED, this::follow);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.watch;
 
 import io.elastickv.api.Bytes;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the store's keys and values to the objects that subscribers receive. */
 public interface Decoder<K, V> {
@@ -30,6 +31,16 @@ public interface Decoder<K, V> {
     K key(Bytes storeKey);
 
     V value(Bytes storeKey, Bytes value);
+
+    /**
+     * Returns the value of the event for a change.
+     *
+     * @param previous the value before the change, or null if there was none or the watch does not report it
+     * @param current the value after the change, or null if the key was removed
+     */
+    default @Nullable V valueOfChange(Bytes storeKey, @Nullable Bytes previous, @Nullable Bytes current) {
+        return current == null ? null : value(storeKey, current);
+    }
 
     /** Returns whether the subscriber receives all current entries after a reset. */
     boolean wantsState();

@@ -7,6 +7,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.ValueChange;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
 import io.elastickv.embedded.internal.client.ApiMapping;
@@ -55,10 +56,14 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     }
 
     private KeyWatch(KeyWatch<K, V> original, Options<K, V> options) {
+        this(original, original.keys, original.decoder, options);
+    }
+
+    private KeyWatch(KeyWatch<?, ?> original, KeySelector keys, Decoder<K, V> decoder, Options<K, V> options) {
         this.polls = original.polls;
         this.store = original.store;
-        this.keys = original.keys;
-        this.decoder = original.decoder;
+        this.keys = keys;
+        this.decoder = decoder;
         this.options = options;
     }
 
@@ -77,6 +82,15 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     @Override
     public Watch<K, V> from(WatchCursor cursor) {
         Cursor parsed = Cursor.parse(cursor.text());
+        KeySelector otherKind = new KeySelector(keys.bytes(), keys.exact(), !keys.previousValues());
+        if (parsed.watch() == Feeds.idOf(otherKind).getMostSignificantBits()) {
+            throw new IllegalArgumentException(
+                    keys.previousValues()
+                            ? "the cursor belongs to a watch without previous values; use withState() to start again"
+                                    + " from the current state"
+                            : "the cursor belongs to a watch with previous values; call withPreviousValues() before"
+                                    + " from(cursor)");
+        }
         if (parsed.watch() != id()) {
             throw new IllegalArgumentException(
                     "the cursor belongs to a watch on other keys; pass a cursor of the watch on "
@@ -89,6 +103,29 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     @Override
     public Watch<K, V> withState() {
         return from(resetCursor());
+    }
+
+    @Override
+    public Watch<K, ValueChange<V>> withPreviousValues() {
+        if (keys.previousValues()) {
+            throw new IllegalStateException(
+                    "the watch already reports previous values; call withPreviousValues() once");
+        }
+        if (options.start != null && !options.start.ranges().isEmpty()) {
+            throw new IllegalStateException(
+                    "the watch starts at a cursor of a watch without previous values; call withPreviousValues() first,"
+                            + " and pass one of its own cursors to from(cursor)");
+        }
+        BiConsumer<? super Change<K, V>, ? super Exception> handler = options.listenerErrors;
+        BiConsumer<Change<K, ValueChange<V>>, Exception> adapted = handler == null
+                ? null
+                : (change, failure) -> handler.accept(PreviousValueDecoder.withoutPrevious(change), failure);
+        Watch<K, ValueChange<V>> watch = new KeyWatch<>(
+                this,
+                new KeySelector(keys.bytes(), keys.exact(), true),
+                new PreviousValueDecoder<>(decoder),
+                new Options<>(null, options.executor, options.unreadable, adapted));
+        return options.start == null ? watch : watch.withState();
     }
 
     @Override

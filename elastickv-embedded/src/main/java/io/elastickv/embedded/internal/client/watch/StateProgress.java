@@ -38,7 +38,7 @@ final class StateProgress {
      * The fixed number of bytes that each entry counts toward {@link #STEP_BYTES}, in addition to the length of its
      * value. A shard adds the same number for each change when it measures its history of recent changes.
      */
-    private static final int ENTRY_OVERHEAD_BYTES = 256;
+    static final int ENTRY_OVERHEAD_BYTES = 256;
 
     /**
      * The fixed number of bytes that each page of entries counts toward {@link #STEP_BYTES}. Even an empty page counts,
