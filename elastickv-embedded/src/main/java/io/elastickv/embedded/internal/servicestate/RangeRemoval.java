@@ -12,9 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a range of keys from one slot, and informs watches and transactions. The work does not grow with the size of
- * the range: a watch gets one event per removed key only up to a limit, and is reset otherwise. Changing a constant of
- * this class changes how the log is applied.
+ * Removes a range of keys from one slot, and notifies the watches. The work does not grow with the size of the range: a
+ * watch gets one event per removed key only up to a limit, and is reset otherwise. Changing a constant of this class
+ * changes how the log is applied.
  */
 final class RangeRemoval {
 
@@ -60,7 +60,6 @@ final class RangeRemoval {
         long expired =
                 store.read(slot, reader -> reader.mayHaveExpired(nowMillis) ? reader.countExpired(keys, nowMillis) : 0);
         system.feeds.historiesOf(slot, keys).forEach(this::inform);
-        system.removals.removedRange(keys, system.entries.version());
         store.beginWrite(slot);
         store.removeRange(slot, keys);
         store.endWrite(slot);

@@ -11,14 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a shard's watches, locks and transactions. Commands change the application's entries through this class,
- * so that watches and transactions are notified. Only the apply thread may use this class.
+ * so that watches are notified. Only the apply thread may use this class.
  */
 public final class ServiceState {
     private static final byte[] NO_VALUE = {};
 
     public final SystemEntries entries;
     public final Waiters waiters = new Waiters();
-    public final Removals removals = new Removals();
     public final RangeReservations reservations = new RangeReservations();
     public final Feeds feeds;
     public final Intents intents;
@@ -39,6 +38,9 @@ public final class ServiceState {
         this.intents = new Intents(entries);
         this.decisions = new Decisions(entries);
         this.leases = new Leases(entries, intents, waiters);
+        if (before != null) {
+            leases.continueFrom(before.leases);
+        }
     }
 
     /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
@@ -68,12 +70,11 @@ public final class ServiceState {
         return entry != null && hadExpired(entry.expiresAtMillis());
     }
 
-    /** Removes an entry like {@link ShardStore#remove}, and records the change for watches and transactions. */
+    /** Removes an entry like {@link ShardStore#remove}, and records the change for watches. */
     public long remove(int slot, byte[] key) {
         byte[] previous = previousValue(slot, key);
         long old = store.remove(slot, key);
         if (old != ShardStore.ABSENT) {
-            removals.removed(key, entries.version());
             feeds.changed(
                     slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE, previous);
         }
@@ -109,7 +110,6 @@ public final class ServiceState {
     /** Removes all of the application's entries. Locks are kept. */
     public void clear() {
         feeds.restart();
-        removals.forget();
         entries.clearOthers();
     }
 }
