@@ -6,26 +6,32 @@ import org.jspecify.annotations.Nullable;
 /** Converts the store's keys and values to the objects that subscribers receive. */
 public interface Decoder<K, V> {
     /** Returns keys and values unchanged. */
-    Decoder<Bytes, Bytes> RAW = new Raw(true);
+    Decoder<Bytes, Bytes> RAW = raw(true);
 
     /**
      * Returns keys and values unchanged, like {@link #RAW}. The two differ after a reset, the event that tells a
      * subscriber to discard its copy of the data: {@code RAW} then delivers all current entries, and this decoder
      * delivers none. Caches use this decoder, because they only evict the keys that changed and need no values.
      */
-    Decoder<Bytes, Bytes> INVALIDATIONS = new Raw(false);
+    Decoder<Bytes, Bytes> INVALIDATIONS = raw(false);
 
-    /** A decoder that returns the stored bytes. */
-    record Raw(boolean wantsState) implements Decoder<Bytes, Bytes> {
-        @Override
-        public Bytes key(Bytes storeKey) {
-            return storeKey;
-        }
+    private static Decoder<Bytes, Bytes> raw(boolean wantsState) {
+        return new Decoder<>() {
+            @Override
+            public Bytes key(Bytes storeKey) {
+                return storeKey;
+            }
 
-        @Override
-        public Bytes value(Bytes storeKey, Bytes value) {
-            return value;
-        }
+            @Override
+            public Bytes value(Bytes storeKey, Bytes value) {
+                return value;
+            }
+
+            @Override
+            public boolean wantsState() {
+                return wantsState;
+            }
+        };
     }
 
     K key(Bytes storeKey);
