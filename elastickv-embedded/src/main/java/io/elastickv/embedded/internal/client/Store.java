@@ -185,6 +185,12 @@ public final class Store {
         return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
     }
 
+    /** Reserves room in the node's admission for a call of several commands. The result releases the room. */
+    public CompletableFuture<Runnable> reserve(int bytes) {
+        return future((requests, deadlineNanos, completion) ->
+                requests.whenOpen(deadlineNanos, completion, () -> requests.reserve(bytes, deadlineNanos, completion)));
+    }
+
     public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
         Call<CommandResult> call = ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result);
         boolean permitted = isActive(ClusterVersion.SECOND) || isOfFirstVersion(command);

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
@@ -89,6 +90,8 @@ public record Footprint(
             return ofKeys(null, all.keys(), true);
         } else if (command instanceof Command.AtomicBatch batch) {
             return ofBatches(null, List.of(batch), true);
+        } else if (command instanceof CoordinationCommand.PutEphemeral ephemeral) {
+            return of(ephemeral.put());
         } else if (command instanceof RangeCommand.Delete range) {
             return ofRange(null, range.slot(), KeyRanges.accessible(range.keys()), true);
         } else if (command instanceof TransactionCommand.PrepareSlots prepare) {

@@ -35,8 +35,6 @@ public final class Intents {
 
     private record RangeLock(Intent intent, Footprint.Range range) {}
 
-    public final WaitingWriters writers = new WaitingWriters();
-
     /** The transactions that have intents in this shard. */
     public final PreparedTransactions transactions = new PreparedTransactions();
 
@@ -233,24 +231,7 @@ public final class Intents {
 
     /** Returns the oldest transaction that blocks the command that is being applied, or null if there is none. */
     public @Nullable Blocker admit(Command command) {
-        long now = entries.now();
-        if (writers.isEmpty(now) && intents.isEmpty()) {
-            return null;
-        }
-        Footprint request = Footprint.of(command);
-        Blocker blocker = blocker(request, now);
-        TransactionId own = request.owner();
-        if (blocker == null || own == null || own.compareTo(blocker.transaction()) < 0) {
-            if (request.wholeShard()) {
-                writers.note(WaitingWriters.ALL_KEYS, blocker, now);
-            }
-            request.keys().forEach((key, access) -> {
-                if (access.exclusive()) {
-                    writers.note(key, blocker, now);
-                }
-            });
-        }
-        return blocker;
+        return intents.isEmpty() ? null : blocker(Footprint.of(command), entries.now());
     }
 
     /** Returns the oldest prepared transaction that has checked one of these fencing tokens of a lock, or null. */

@@ -110,17 +110,12 @@ public final class TwoPhaseCommit {
     /** Counts the work as one operation in the node's admission, however many commands the work needs. */
     private <T> CompletableFuture<T> admitted(Supplier<CompletableFuture<T>> work) {
         long bytes = parts.stream().mapToLong(ByteWriter::sizeOf).sum();
-        return reserve((int) Math.min(bytes, Integer.MAX_VALUE))
+        return inTime().reserve((int) Math.min(bytes, Integer.MAX_VALUE))
                 .thenCompose(release -> Futures.guarded(() -> {
                             running.add(this, store);
                             return work.get();
                         })
                         .whenComplete((result, failure) -> release.run()));
-    }
-
-    @SuppressWarnings("UnusedVariable")
-    private static CompletableFuture<Runnable> reserve(int bytes) {
-        return CompletableFuture.completedFuture(() -> {});
     }
 
     /** Prepares all groups except the first, and then commits with the first group. */

@@ -1,0 +1,188 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.client.SlotBatch;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionCommand.Part;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests heartbeats, the resolver and the closing of a node with transactions that are held up at a chosen step. */
+final class CommitProtocolIT extends ServicesFixture {
+    private final AtomicInteger numbers = new AtomicInteger();
+
+    @AfterEach
+    void noIntentOrCommitRecordIsLeft() {
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> replicas().allMatch(shard -> isFreeOf(shard, ReservedKeys.INTENT))
+                        && replicas().allMatch(shard -> isFreeOf(shard, ReservedKeys.COMMIT)));
+    }
+
+    @Test
+    void aTransactionNeedsOneCommandForEachShardAndPhase() {
+        List<Bytes> keys =
+                IntStream.range(0, 1_000).mapToObj(i -> b("many" + i)).toList();
+        long shards = keys.stream().map(cluster::shardOf).distinct().count();
+        transact(client, keys, new AtomicInteger()).join();
+
+        long before = client.callMetrics().operations();
+        transact(client, keys, new AtomicInteger()).join();
+        // The factor of ten allows for heartbeats, which a slow machine may need.
+        assertThat(client.callMetrics().operations() - before).isLessThan(2 * shards * 10);
+        assertThat(client.store().snapshot(keys)).hasSize(1_000);
+    }
+
+    @Test
+    void aSlowCommitSurvivesWhileTheTransactionsOfADeadCoordinatorAreResolved() {
+        Bytes primary = keyNear(0);
+        Bytes prepared = keyNear(16_000);
+        TransactionId obstacle = prepare(primary, primary);
+        AtomicInteger runs = new AtomicInteger();
+        CompletableFuture<Boolean> slow = transact(client, List.of(primary, prepared), runs);
+        awaitKeepingAlive(obstacle, () -> isLocked(prepared));
+
+        Bytes undone = keyNear(16_000);
+        Bytes finished = keyNear(16_000);
+        Bytes decidedAt = keyNear(0);
+        prepare(keyNear(0), undone);
+        TransactionId committed = prepare(decidedAt, finished);
+        send(new TransactionCommand.CommitSlots(committed, List.of(KeySlot.of(finished)), List.of(put(decidedAt))));
+        awaitKeepingAlive(obstacle, () -> !isLocked(undone) && !isLocked(finished));
+
+        assertThat(slow).isNotDone();
+        release(obstacle);
+        slow.join();
+        assertThat(runs).hasValue(1);
+        assertThat(node.store().snapshot(List.of(primary, prepared, undone, finished)))
+                .containsOnlyKeys(primary, prepared, finished);
+    }
+
+    @Test
+    void aCommitIsRegroupedWhenItsShardSplits() {
+        Bytes primary = keyNear(0);
+        Bytes moved = keyNear(1_000);
+        int shard = cluster.shardOf(primary);
+        assertThat(cluster.shardOf(moved)).isEqualTo(shard);
+        Bytes prepared = keyNear(16_000);
+        TransactionId obstacle = prepare(primary, primary);
+        List<Bytes> keys = List.of(primary, moved, prepared);
+        CompletableFuture<Boolean> commit = transact(client, keys, new AtomicInteger());
+        awaitKeepingAlive(obstacle, () -> isLocked(prepared));
+
+        node.admin().splitShard(shard, KeySlot.of(moved), PATIENCE);
+        release(obstacle);
+        commit.join();
+        assertThat(node.store().snapshot(keys)).hasSize(3);
+        node.admin().mergeShards(shard, PATIENCE);
+    }
+
+    @Test
+    void aNodeThatClosesLeavesNoKeyLocked() {
+        Bytes primary = keyNear(0);
+        Bytes prepared = keyNear(16_000);
+        CompletableFuture<Boolean> commit;
+        TransactionId obstacle;
+        try (ElastickvNode leaving = cluster.startClient("leaving")) {
+            // A node that does not know the shards yet would send the whole transaction to the primary slot first.
+            assertThat(leaving.store().snapshot(List.of(primary, prepared))).isEmpty();
+            obstacle = prepare(primary, primary);
+            commit = transact(leaving, List.of(primary, prepared), new AtomicInteger());
+            awaitKeepingAlive(obstacle, () -> isLocked(prepared));
+        }
+
+        assertThat(isLocked(prepared)).isFalse();
+        release(obstacle);
+        assertThat(commit).failsWithin(PATIENCE);
+        assertThat(node.store().snapshot(List.of(primary, prepared))).isEmpty();
+    }
+
+    private static CompletableFuture<Boolean> transact(ElastickvNode through, List<Bytes> keys, AtomicInteger runs) {
+        return inThread(() -> through.store().transact(tx -> {
+            runs.incrementAndGet();
+            keys.forEach(key -> tx.put(key, b("value")));
+            return true;
+        }));
+    }
+
+    /** Returns an unused key in one of the 300 slots from {@code firstSlot}. */
+    private Bytes keyNear(int firstSlot) {
+        return Stream.generate(() -> b("key" + numbers.incrementAndGet()))
+                .filter(key -> KeySlot.of(key) >= firstSlot && KeySlot.of(key) < firstSlot + 300)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Prepares a write without a coordinator. The transaction is the youngest, so other transactions wait for it. */
+    private TransactionId prepare(Bytes primary, Bytes key) {
+        TransactionId id = new TransactionId(
+                Long.MAX_VALUE - numbers.incrementAndGet(),
+                0,
+                KeySlot.of(primary),
+                System.currentTimeMillis() + 600_000);
+        assertThat(send(new TransactionCommand.PrepareSlots(id, List.of(put(key)))))
+                .isEqualTo(new CommandResult.BatchDone(true, List.of()));
+        return id;
+    }
+
+    private void awaitKeepingAlive(TransactionId id, BooleanSupplier condition) {
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(50)).until(() -> {
+            send(new TransactionCommand.Heartbeat(id.primarySlot(), List.of(id), List.of()));
+            return condition.getAsBoolean();
+        });
+    }
+
+    private void release(TransactionId id) {
+        send(new TransactionCommand.FinishSlots(id, List.of(id.primarySlot()), false));
+    }
+
+    private static Part put(Bytes key) {
+        return new Part(
+                KeySlot.of(key),
+                SlotBatch.of(Batch.builder().put(key, b("value")).build()).command());
+    }
+
+    private CommandResult send(TransactionCommand command) {
+        return NodeInspection.send(node, command);
+    }
+
+    private boolean isLocked(Bytes key) {
+        EmbeddedNode leader = (EmbeddedNode) cluster.node(cluster.awaitLeaderOf(key));
+        ShardStateMachine shard = leader.hosts().get(cluster.shardOf(key)).stateMachine();
+        return shard.system().intents.blocker(key.toByteArray(), true, 0) != null;
+    }
+
+    private Stream<ShardStateMachine> replicas() {
+        return cluster.running().stream()
+                .flatMap(member -> ((EmbeddedNode) member).hosts().values().stream())
+                .map(host -> host.stateMachine())
+                .filter(shard -> !shard.ownership().slots().isEmpty());
+    }
+
+    private static boolean isFreeOf(ShardStateMachine shard, byte kind) {
+        SlotRanges slots = shard.ownership().slots();
+        return shard.store()
+                .keys(slots.first(), slots.last(), ReservedKeys.systemPrefix(kind), 1)
+                .isEmpty();
+    }
+}
