@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -192,6 +193,16 @@ final class BenchmarkCluster implements AutoCloseable {
             throw new IllegalStateException(nameOf(i) + " does not run");
         }
         return node;
+    }
+
+    /** Returns all nodes, which must be running. */
+    List<ElastickvNode> nodes() {
+        return IntStream.range(0, NODES).mapToObj(this::node).toList();
+    }
+
+    /** Returns the node for a caller or an operation, so that consecutive numbers are spread over all nodes. */
+    ElastickvNode nodeFor(long number) {
+        return node((int) (number % NODES));
     }
 
     /** Returns the store of node {@code i}, which must be running. */

@@ -22,6 +22,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
@@ -34,10 +35,13 @@ import picocli.CommandLine.TypeConversionException;
         subcommands = {ElasticCommand.class, StorageCommand.class, StorageLimitsCommand.class},
         description = "Benchmarks a cluster of three nodes in this process. By default, measures puts and gets "
                 + "at several levels of concurrency. To run a different benchmark, give one of --fill, "
-                + "--restart, --rejoin, --checkpoint, --idle, --tls, --services or --against.")
+                + "--restart, --rejoin, --checkpoint, --idle, --tls, --services, --contention or --against.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
+    private static final int CONTENTION_ROUNDS = 3;
+    private static final int CONTENTION_SECONDS = 2;
+    private static final int CONTENTION_WARMUP_SECONDS = 6;
     static final int MAX_KEYS = 50_000_000;
 
     @Spec
@@ -140,6 +144,19 @@ public final class BenchmarkMain implements Callable<Integer> {
     private boolean services;
 
     @Option(
+            names = "--contention",
+            arity = "0..*",
+            split = ",",
+            paramLabel = "PART",
+            description = "Measures transactions, locks, functions and watches under contention. The parts are "
+                    + "transfers, lock, waiters, one-slot, cross-slot, watch and plain; by default, all parts run. "
+                    + "With --against, the other build runs the baselines of cross-slot and plain. Changes the "
+                    + "defaults to --rounds " + CONTENTION_ROUNDS + ", --seconds " + CONTENTION_SECONDS
+                    + " and --warmup " + CONTENTION_WARMUP_SECONDS
+                    + ".")
+    private @Nullable List<ContentionRun.Part> contention;
+
+    @Option(
             names = "--against",
             paramLabel = "JAR",
             description = "Compares this build with the elastickv-benchmarks.jar of another build, alternating "
@@ -150,16 +167,16 @@ public final class BenchmarkMain implements Callable<Integer> {
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
-            description = "The number of operations in flight for --rejoin, --checkpoint, --tls, --services and "
-                    + "--against. Default: ${DEFAULT-VALUE}")
+            description = "The number of operations in flight for --rejoin, --checkpoint, --tls, --services, "
+                    + "--contention and --against. Default: ${DEFAULT-VALUE}")
     private int load = 64;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "The number of repetitions for --restart, --idle, --tls, --services and --against. "
-                    + "Default: ${DEFAULT-VALUE}")
+            description = "The number of repetitions for --restart, --idle, --tls, --services, --contention and "
+                    + "--against. Default: ${DEFAULT-VALUE}")
     private int rounds = 5;
 
     @Option(
@@ -214,6 +231,7 @@ public final class BenchmarkMain implements Callable<Integer> {
 
     static CommandLine commandLine(BenchmarkMain command) {
         return new CommandLine(command)
+                .registerConverter(ContentionRun.Part.class, choice(ContentionRun.Part.class))
                 .registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(LoadSpreading.class, choice(LoadSpreading.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
@@ -236,6 +254,12 @@ public final class BenchmarkMain implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (contention != null) {
+            ParseResult given = spec.commandLine().getParseResult();
+            rounds = given.matchedOptionValue("--rounds", CONTENTION_ROUNDS);
+            seconds = given.matchedOptionValue("--seconds", CONTENTION_SECONDS);
+            warmupSeconds = given.matchedOptionValue("--warmup", CONTENTION_WARMUP_SECONDS);
+        }
         check("--seconds", seconds, 1, 3600);
         check("--warmup", warmupSeconds, 0, 3600);
         check("--keys", keys, 1, MAX_KEYS);
@@ -251,13 +275,14 @@ public final class BenchmarkMain implements Callable<Integer> {
                     spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
         }
         check("--rounds", rounds, 1, 1000);
-        long chosen = Stream.of(fill > 0, restart > 0, rejoin > 0, checkpoint > 0, idle, tls, services, against != null)
+        boolean compares = contention != null || against != null;
+        long chosen = Stream.of(fill > 0, restart > 0, rejoin > 0, checkpoint > 0, idle, tls, services, compares)
                 .filter(given -> given)
                 .count();
         if (chosen > 1) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services, --against: "
+                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services, --contention, --against: "
                             + "choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
@@ -305,8 +330,14 @@ public final class BenchmarkMain implements Callable<Integer> {
                                     + ": must be an elastickv-benchmarks.jar, and cannot be combined with --loops or "
                                     + "--checkpoint-bytes");
                 }
+                if (contention != null) {
+                    return new ContentionRun(turns, keys, valueBytes, load, other).run(contention, settings, directory);
+                }
                 return comparison.run("of this build and the other", settings, settings.with(other), directory);
             }
+        }
+        if (contention != null) {
+            return new ContentionRun(turns, keys, valueBytes, load, null).run(contention, settings, directory);
         }
         if (fill > 0) {
             return new FillRun(fill, valueBytes).run(settings, directory);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * late, its latency is measured from the scheduled time. A pause of the cluster therefore shows up in the latency of
  * every operation that the pause delayed.
  */
-final class ClosedLoop {
+final class ClosedLoop implements Load {
 
     /** Starts an operation. */
     interface Operation {
@@ -64,8 +64,8 @@ final class ClosedLoop {
         }
     }
 
-    /** Returns the number of operations that have succeeded so far. */
-    long succeeded() {
+    @Override
+    public long succeeded() {
         return succeeded.sum();
     }
 
@@ -118,7 +118,8 @@ final class ClosedLoop {
      * Stops the loop, waits for the operations in flight and returns the number of failed operations. If any operations
      * are still in flight after a minute, they together count as one more failure.
      */
-    long stopAndCountFailed() throws InterruptedException {
+    @Override
+    public long stopAndCountFailed() throws InterruptedException {
         stop();
         boolean ended = awaitEnd(1, TimeUnit.MINUTES);
         return failed() + (ended ? 0 : 1);

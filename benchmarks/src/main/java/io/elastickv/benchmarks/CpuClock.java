@@ -1,9 +1,11 @@
 package io.elastickv.benchmarks;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -32,8 +34,7 @@ final class CpuClock {
         long compilers = 0;
         long others = 0;
         for (Map.Entry<Path, ThreadTime> thread : threadTimes().entrySet()) {
-            ThreadTime start = threadsAtStart.get(thread.getKey());
-            long nanos = thread.getValue().nanos() - (start == null ? 0 : start.nanos());
+            long nanos = nanosSinceStart(thread);
             if (thread.getValue().compiler()) {
                 compilers += nanos;
             } else {
@@ -42,6 +43,43 @@ final class CpuClock {
         }
         // The sum over the threads is exact, but misses threads that have ended. The process's time includes them.
         return Math.max(others, process - compilers - PROCESS_ERROR_NANOS) / 1e3;
+    }
+
+    /**
+     * Sleeps, and returns the CPU usage of this process during the sleep in percent of one processor. On Linux, the
+     * usage excludes the JIT compiler and the cost of the measurement itself, which grows with the number of threads.
+     */
+    static double percentWhileSleeping(Duration duration) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        CpuClock clock = new CpuClock();
+        TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+        // Each thread is read once before and once after the sleep, so its two readings are this far apart.
+        long elapsedNanos = System.nanoTime() - startNanos;
+        Map<Path, ThreadTime> atEnd = threadTimes();
+        if (atEnd.isEmpty()) {
+            return clock.elapsedMicros() * 1e5 / elapsedNanos;
+        }
+        Path self = ownThread();
+        long nanos = 0;
+        for (Map.Entry<Path, ThreadTime> thread : atEnd.entrySet()) {
+            if (!thread.getValue().compiler() && !thread.getKey().getFileName().equals(self.getFileName())) {
+                nanos += clock.nanosSinceStart(thread);
+            }
+        }
+        return 100.0 * nanos / elapsedNanos;
+    }
+
+    private static Path ownThread() {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc/thread-self"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private long nanosSinceStart(Map.Entry<Path, ThreadTime> thread) {
+        ThreadTime start = threadsAtStart.get(thread.getKey());
+        return thread.getValue().nanos() - (start == null ? 0 : start.nanos());
     }
 
     /** Returns the CPU time of each running thread, or an empty map if the system does not report these times. */

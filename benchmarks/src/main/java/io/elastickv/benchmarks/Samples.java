@@ -21,7 +21,18 @@ final class Samples {
     /** Returns the median, followed by the minimum and maximum in parentheses. */
     @Override
     public String toString() {
-        return String.format(
-                Locale.ROOT, "%,.0f (%,.0f-%,.0f)", median(), values.get(0), values.get(values.size() - 1));
+        return format("%,.0f");
+    }
+
+    /** Like {@link #toString}, but formats each of the three numbers with {@code pattern}. */
+    String format(String pattern) {
+        // A dash between the limits could be mistaken for a minus sign.
+        String separator = values.get(0) < 0 ? " to " : "-";
+        return number(pattern, median()) + " (" + number(pattern, values.get(0)) + separator
+                + number(pattern, values.get(values.size() - 1)) + ")";
+    }
+
+    private static String number(String pattern, double value) {
+        return String.format(Locale.ROOT, pattern, value);
     }
 }

@@ -2,14 +2,12 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.AsyncDistributedMap;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Change;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.KeyValueStore;
-import io.elastickv.api.Watch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,10 +19,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Measures the cost of maps, functions, locks, transactions and watches, each relative to plain puts through the same
@@ -55,7 +51,7 @@ final class ServicesRun {
     /** Runs the benchmark and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
-            IntStream.range(0, cluster.size()).mapToObj(cluster::node).forEach(nodes::add);
+            nodes.addAll(cluster.nodes());
             List<AsyncDistributedMap<Bytes, Bytes>> maps = nodes.stream()
                     .map(node -> node.map("m", Codecs.bytes(), Codecs.bytes()).async())
                     .toList();
@@ -66,8 +62,8 @@ final class ServicesRun {
             bounded();
             contention();
             alone(nodes.get(0));
-            oneWatch();
-            return turns.failed() + manyWatchers();
+            long failed = new WatchRun(turns, cluster, keys.length, value.length(), outstanding).run();
+            return failed + turns.failed() + manyWatchers();
         } finally {
             caller.shutdownNow();
         }
@@ -154,16 +150,6 @@ final class ServicesRun {
                     return true;
                 })),
                 blocking(() -> List.of(here, there).forEach(key -> store.put(key, value))));
-    }
-
-    private void oneWatch() throws InterruptedException {
-        LongAdder resets = new LongAdder();
-        try (Watch.Registration ignored = nodes.get(0)
-                .watchPrefix(Bytes.utf8("watch:"))
-                .listen(change -> resets.add(change.kind() == Change.Kind.RESET ? 1 : 0))) {
-            turns.compare("puts with a watch against puts without", puts("watch:"), puts("plain:"));
-        }
-        System.out.println("  the watcher was reset " + resets + " times");
     }
 
     /** Measures event delivery to many watchers and returns the number of events that did not arrive. */

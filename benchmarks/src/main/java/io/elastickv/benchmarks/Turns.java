@@ -1,14 +1,71 @@
 package io.elastickv.benchmarks;
 
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
-/** Compares two workloads by running them alternately, so that other activity on the machine affects both equally. */
+/** Compares workloads by running them alternately, so that other activity on the machine affects them equally. */
 final class Turns {
+    /** A workload and its results. */
+    static final class Series {
+        private final String name;
+        private final Supplier<? extends Load> load;
+        private final List<Double> rates = new ArrayList<>();
+        private long succeeded;
+        private long failed;
+
+        Series(String name, Supplier<? extends Load> load) {
+            this.name = name;
+            this.load = load;
+        }
+
+        /** Returns the number of operations that have succeeded, including those of the warm-up. */
+        long succeeded() {
+            return succeeded;
+        }
+
+        /** Returns the number of operations that have failed, including those of the warm-up. */
+        long failed() {
+            return failed;
+        }
+
+        private Samples rates() {
+            Samples samples = new Samples();
+            rates.forEach(samples::add);
+            return samples;
+        }
+
+        private Samples ratiosTo(Series baseline) {
+            Samples ratios = new Samples();
+            for (int round = 0; round < rates.size(); round++) {
+                ratios.add(rates.get(round) / baseline.rates.get(round));
+            }
+            return ratios;
+        }
+
+        /** Prints the median and the range of the per-round ratios between this workload and {@code baseline}. */
+        void printRatioTo(Series baseline) {
+            System.out.println("  ratio of [" + name + "] to [" + baseline.name + "]: "
+                    + ratiosTo(baseline).format("%,.2f"));
+        }
+
+        private double run(Duration duration) throws InterruptedException {
+            Load running = load.get();
+            running.awaitSteady();
+            long before = running.succeeded();
+            long startNanos = System.nanoTime();
+            TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+            double rate = (running.succeeded() - before) * 1e9 / (System.nanoTime() - startNanos);
+            failed += running.stopAndCountFailed();
+            succeeded += running.succeeded();
+            return rate;
+        }
+    }
+
     private final Duration warmup;
     private final Duration window;
     private final int rounds;
@@ -24,41 +81,78 @@ final class Turns {
      * Runs the workloads {@code measured} and {@code baseline} once per round. Prints the median operations per second
      * of each workload, and the median of the per-round ratios between the two.
      */
-    void compare(String what, Supplier<ClosedLoop> measured, Supplier<ClosedLoop> baseline)
+    void compare(String what, Supplier<? extends Load> measured, Supplier<? extends Load> baseline)
             throws InterruptedException {
-        rate(measured, warmup);
-        rate(baseline, warmup);
-        double[] rates = new double[rounds];
-        double[] baselines = new double[rounds];
-        double[] ratios = new double[rounds];
-        for (int i = 0; i < rounds; i++) {
-            rates[i] = rate(measured, window);
-            baselines[i] = rate(baseline, window);
-            ratios[i] = rates[i] / baselines[i];
-        }
-        Stream.of(rates, baselines, ratios).forEach(Arrays::sort);
+        Series first = new Series(what, measured);
+        Series second = new Series(what, baseline);
+        first.run(warmup);
+        second.run(warmup);
+        runRounds(List.of(first, second));
+        long failures = first.failed + second.failed;
+        failed += failures;
         System.out.printf(
                 Locale.ROOT,
-                "%s: %,.0f against %,.0f a second, ratio %.2f (%.2f to %.2f)%n",
+                "%s: %,.0f against %,.0f a second, ratio %s, %d failed%n",
                 what,
-                rates[rounds / 2],
-                baselines[rounds / 2],
-                ratios[rounds / 2],
-                ratios[0],
-                ratios[rounds - 1]);
+                first.rates().median(),
+                second.rates().median(),
+                first.ratiosTo(second).format("%.2f"),
+                failures);
     }
 
-    private double rate(Supplier<ClosedLoop> load, Duration duration) throws InterruptedException {
-        ClosedLoop loop = load.get();
+    /**
+     * Runs each workload once per round, and prints its operations per second and its failures. The caller decides
+     * which failures count, so they are not added to {@link #failed}.
+     */
+    void measure(List<Series> workloads) throws InterruptedException {
+        // A workload invalidates code that was compiled for the others, so the warm-up alternates as well.
+        Duration half = warmup.dividedBy(2);
+        for (int pass = 0; pass < 2 && !half.isZero(); pass++) {
+            for (Series workload : workloads) {
+                workload.run(half);
+            }
+        }
+        long compiledMillis = compilationMillis();
         long startNanos = System.nanoTime();
-        TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-        double rate = loop.succeeded() * 1e9 / (System.nanoTime() - startNanos);
-        loop.stop();
-        failed += PutLoad.report(loop, loop.awaitEnd(30, TimeUnit.SECONDS));
-        return rate;
+        runRounds(workloads);
+        for (Series workload : workloads) {
+            System.out.println(
+                    "  " + workload.name + ": " + workload.rates() + " a second, " + workload.failed + " failed");
+        }
+        System.out.printf(
+                Locale.ROOT,
+                "  the JIT compiler was busy for %.0f %% of the measurement%n",
+                (compilationMillis() - compiledMillis) * 1e8 / (System.nanoTime() - startNanos));
     }
 
-    /** Returns the number of operations that have failed. */
+    private void runRounds(List<Series> workloads) throws InterruptedException {
+        for (int round = 0; round < rounds; round++) {
+            for (Series workload : workloads) {
+                workload.rates.add(workload.run(window));
+            }
+        }
+    }
+
+    private static long compilationMillis() {
+        return ManagementFactory.getCompilationMXBean().getTotalCompilationTime();
+    }
+
+    /** Returns the duration of one measurement. */
+    Duration window() {
+        return window;
+    }
+
+    /** Returns the number of rounds. */
+    int rounds() {
+        return rounds;
+    }
+
+    /** Returns turns whose warm-up lasts {@code factor} times as long. */
+    Turns withWarmupTimes(int factor) {
+        return new Turns(warmup.multipliedBy(factor), window, rounds);
+    }
+
+    /** Returns the number of operations that have failed in {@link #compare}. */
     long failed() {
         return failed;
     }

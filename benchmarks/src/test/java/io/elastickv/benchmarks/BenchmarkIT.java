@@ -70,6 +70,13 @@ class BenchmarkIT {
     }
 
     @Test
+    void noCallFailsUnderContention() throws Exception {
+        Turns turns = new Turns(Duration.ZERO, Duration.ofMillis(200), 1);
+        assertThat(new ContentionRun(turns, 1_000, 100, 8, null).run(List.of(), SETTINGS, directory))
+                .isZero();
+    }
+
+    @Test
     void theStorageTableHasAFigureInEveryRowForBothEngines() {
         List<String> rows = tableRows("storage --sizes 2000 --rounds 1 --sample-millis 20 --no-warmup");
         assertThat(rows).hasSameSizeAs(StorageRow.values()).allMatch(row -> row.matches(".*( -?[\\d,.]+ \\|){2}"));
