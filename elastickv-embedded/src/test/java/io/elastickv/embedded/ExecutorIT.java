@@ -9,6 +9,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Fence;
+import io.elastickv.api.FenceLostException;
 import io.elastickv.api.Functions;
 import io.elastickv.api.Grant;
 import io.elastickv.api.InvalidRequestException;
@@ -188,8 +189,16 @@ final class ExecutorIT extends ServicesFixture {
                 node.store().async().transact(List.of(key), transaction -> add(transaction, key, 1));
         proceed.countDown();
 
-        assertThatThrownBy(fenced::join).hasCauseInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(fenced::join).hasCauseInstanceOf(FenceLostException.class);
         assertThat(other.join()).isEqualTo(1);
+
+        registerEverywhere("fenced", (transaction, keys, argument) -> {
+            transaction.require(lost);
+            return argument;
+        });
+        assertThatThrownBy(() -> client.functions().transact("fenced", List.of(key), b("")))
+                .isInstanceOfSatisfying(
+                        FenceLostException.class, e -> assertThat(e.fence()).isEqualTo(lost));
     }
 
     @Test

@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.client.function;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.Fence;
+import io.elastickv.api.FenceLostException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
@@ -10,6 +12,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.txn.CallResult;
 import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.time.Duration;
 import java.util.List;
 
@@ -29,7 +32,9 @@ record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean con
         INVALID,
         OVERLOADED,
         UNAVAILABLE,
-        UNKNOWN
+        UNKNOWN,
+        /** Only a transaction function has this outcome. The body holds the fence's token and name. */
+        FENCE_LOST
     }
 
     private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
@@ -55,6 +60,11 @@ record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean con
     }
 
     static FunctionAnswer of(Throwable failure) {
+        if (failure instanceof FenceLostException lost) {
+            byte[] fence = ByteWriter.encode(out ->
+                    out.putLong(lost.fence().token()).putText(lost.fence().name()));
+            return new FunctionAnswer(Outcome.FENCE_LOST, UnsafeBytes.wrap(fence), false, false);
+        }
         Outcome outcome = Outcome.UNKNOWN;
         if (failure instanceof InvalidRequestException) {
             outcome = Outcome.INVALID;
@@ -86,9 +96,17 @@ record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean con
         String message = body.toUtf8();
         return switch (outcome) {
             case INVALID, NOT_REGISTERED -> ApiMapping.invalid(message);
+            case FENCE_LOST ->
+                new FenceLostException(
+                        ByteReader.decode("a fence", UnsafeBytes.array(body), FunctionAnswer::readFence));
             case OVERLOADED -> new OverloadedException(message, Duration.ofMillis(50));
             case UNAVAILABLE -> new UnavailableException(message);
             case DONE, UNKNOWN -> new OutcomeUnknownException("function " + function + ": " + message);
         };
+    }
+
+    private static Fence readFence(ByteReader in) {
+        long token = in.getLong();
+        return new Fence(in.getText(), token);
     }
 }

@@ -3,15 +3,14 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -32,7 +31,6 @@ final class Attempt implements AutoCloseable {
     private final long deadlineNanos;
     private final KeyLocks.Purpose purpose;
     private final @Nullable KeyLocks locks;
-    private final Set<Bytes> lockedKeys = new HashSet<>();
 
     private boolean conflicted;
 
@@ -78,8 +76,12 @@ final class Attempt implements AutoCloseable {
         if (locks == null || closed) {
             return CompletableFuture.completedFuture(!closed);
         }
-        List<Bytes> missing = keys.stream().filter(lockedKeys::add).toList();
-        return missing.isEmpty() ? CompletableFuture.completedFuture(true) : locks.lock(missing, purpose);
+        return locks.lock(keys, key -> purpose == KeyLocks.Purpose.READ || isOnlyRead.test(key));
+    }
+
+    /** Returns whether another request was using one of the keys that this attempt has locked. */
+    boolean hadToWait() {
+        return locks != null && locks.hadToWait();
     }
 
     /**
@@ -139,24 +141,21 @@ final class Attempt implements AutoCloseable {
 
     /** Commits the draft. The result is false after a conflict, or if a fence is not held. */
     CompletableFuture<Boolean> commit() {
-        return Futures.guarded(() -> coordinator.commit(draft.toBatches(store))).thenApply(TwoPhaseCommit::isApplied);
+        return Futures.guarded(() -> {
+            SlotBatches batches = draft.toBatches(store);
+            return coordinator.commit(batches).thenApply(result -> {
+                boolean applied = TwoPhaseCommit.isApplied(result);
+                if (applied && locks != null) {
+                    locks.committed(batches);
+                }
+                return applied;
+            });
+        });
     }
 
-    /** Returns the draft's fences that are certainly not held any more. */
-    CompletableFuture<List<Fence>> lostFences() {
-        return Futures.all(draft.fences.stream().map(this::ifLost))
-                .thenApply(checked -> checked.stream().flatMap(Optional::stream).toList());
-    }
-
-    private CompletableFuture<Optional<Fence>> ifLost(Fence fence) {
-        SlotBatches check = new SlotBatches();
-        check.require(fence);
-        return coordinators
-                .begin(store, wallMillis(), deadlineNanos)
-                .commit(check)
-                .handle((result, failure) -> result instanceof CommandResult.BatchDone done && !done.applied()
-                        ? Optional.of(fence)
-                        : Optional.empty());
+    /** Returns the first of the draft's fences that is certainly not held any more. Never fails. */
+    CompletableFuture<Optional<Fence>> firstLostFence() {
+        return Fences.firstLost(store.until(deadlineNanos), draft.fences);
     }
 
     /** Releases the locks without waiting. Idempotent. */

@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
+import io.elastickv.api.FenceLostException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
-import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
@@ -196,32 +196,27 @@ final class CallBatch {
         }
         calls.forEach(QueuedCall::commitRefused);
         attempt.close();
-        Futures.consume(attempt.lostFences(), this::retryWithout, failure -> retryWithout(List.of()));
+        Futures.consume(
+                attempt.firstLostFence(),
+                lost -> lost.ifPresentOrElse(this::retryWithout, () -> retryAfterConflict(true)),
+                failure -> retryAfterConflict(true));
     }
 
-    private void retryWithout(List<Fence> lostFences) {
-        if (lostFences.isEmpty()) {
-            retryAfterConflict(true);
-            return;
-        }
-        // The first call with a lost fence fails. Later calls may have required a fence only because of its writes.
-        for (QueuedCall<?> call : calls) {
-            Fence lost = lostFences.stream()
-                    .filter(call.fences()::contains)
-                    .findFirst()
-                    .orElse(null);
-            if (lost != null) {
-                call.fail(ApiMapping.invalid("fencing token " + lost.token() + " of " + lost.name()
-                        + " is not held any more; acquire a new grant before writing"));
-                break;
-            }
-        }
+    private void retryWithout(Fence lost) {
+        // Only the first call fails. A later call may have required the fence only because of that call's writes.
+        calls.stream()
+                .filter(call -> call.fences().contains(lost))
+                .findFirst()
+                .ifPresent(call -> call.fail(new FenceLostException(lost)));
         retry(history, 0);
     }
 
     private void confirm() {
         // The locks must not hold up the eviction for which a call may wait.
         attempt.close();
+        if (attempt.hadToWait()) {
+            contended.waited(attempt.draft.writtenKeys(), history.id(), store.nanoTime());
+        }
         calls.forEach(call -> call.confirm(store));
         executor.batchSucceeded(this, store.nanoTime() - beganNanos);
     }

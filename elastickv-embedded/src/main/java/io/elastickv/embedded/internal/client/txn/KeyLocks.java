@@ -102,11 +102,6 @@ final class KeyLocks implements AutoCloseable {
         return granted;
     }
 
-    /** Like {@link #lock(Collection, Predicate)}, with the same purpose for all keys. */
-    CompletableFuture<Boolean> lock(Collection<Bytes> keys, Purpose purpose) {
-        return lock(keys, key -> purpose == Purpose.READ);
-    }
-
     private static List<Lock> flatten(Map<Integer, List<Lock>> bySlot) {
         return bySlot.values().stream().flatMap(List::stream).toList();
     }

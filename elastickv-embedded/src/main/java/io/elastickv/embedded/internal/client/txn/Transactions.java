@@ -6,6 +6,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -112,8 +113,10 @@ public final class Transactions implements Store.AcrossSlots {
 
     @Override
     public CompletableFuture<BatchResult> executeFenced(Store store, Batch batch) {
-        return untilDecided(store, SlotBatches.of(batch), coordinators.nowMillis(), 0, store.deadlineNanos())
-                .thenApply(SlotBatch::result)
+        long deadlineNanos = store.deadlineNanos();
+        return untilDecided(store, SlotBatches.of(batch), coordinators.nowMillis(), 0, deadlineNanos)
+                .thenCompose(
+                        result -> Fences.explain(store.direct().until(deadlineNanos), batch, SlotBatch.result(result)))
                 .whenCompleteAsync((result, failure) -> {}, store::callback);
     }
 
