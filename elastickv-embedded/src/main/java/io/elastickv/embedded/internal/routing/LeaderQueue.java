@@ -7,10 +7,8 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
-import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
@@ -23,12 +21,8 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint.ReadReply;
 import io.elastickv.embedded.internal.routing.ShardEndpoint.WriteReply;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.servicestate.Intents;
-import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.storage.engine.ByteKey;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
+import java.lang.ref.WeakReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * while the replica is the leader, and turns the table's decisions into proposals and answers. Must be used on the
  * shard's event loop.
  */
-final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
+final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
 
     /** The number of low bits of a ticket that count requests. The other bits hold the leader's term. */
     private static final int TICKET_BITS = 36;
@@ -49,8 +43,8 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
     private final ShardStateMachine machine;
     private final LockTable table;
 
-    /** The state and the term to which the table's contents belong. */
-    private Intents intents;
+    /** Identifies the state to which the table's contents belong, without keeping a replaced state in memory. */
+    private WeakReference<Intents> knownIntents = new WeakReference<>(null);
 
     private long term = NOT_LEADING;
     private boolean ticking;
@@ -67,8 +61,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
         this.group = group;
         this.loop = group.loop();
         this.machine = machine;
-        this.intents = machine.system().intents;
-        this.table = new LockTable(intents, this, MemoryLimits.HERE.forwardedBytes());
+        this.table = new LockTable(this, MemoryLimits.HERE.forwardedBytes());
     }
 
     @Override
@@ -81,6 +74,11 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
         return Math.max(group.clockMillis(), machine.logTimeMillis());
     }
 
+    @Override
+    public Intents intents() {
+        return machine.system().intents;
+    }
+
     int waiting() {
         return table.waiting();
     }
@@ -88,7 +86,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
     /** Proposes a command as soon as nothing conflicts with it. */
     void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
         boolean transactional = command instanceof TransactionCommand;
-        if ((!transactional && table.isEmpty() && machine.system().intents.isEmpty()) || !leads()) {
+        if ((!transactional && table.isEmpty() && intents().isEmpty()) || !leads()) {
             proposePlain(envelope, reply);
             return;
         }
@@ -135,7 +133,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
             reply.answered(new QueryResult.WrongShard(ownership.epoch()));
         } else if (query instanceof KeyLockQuery.Acquire acquire) {
             Kind kind = acquire.inOrder() ? Kind.ORDERED_LOCK : Kind.UNORDERED_LOCK;
-            table.submit(new LockRequest(kind, footprintOf(acquire), terms, new Lock(reply)));
+            table.submit(new LockRequest(kind, QueryFootprints.ofLocks(acquire), terms, new Lock(reply)));
         } else {
             table.unlock(query.owner());
             reply.answered(new QueryResult.Locked(false, false));
@@ -155,8 +153,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
             reply.answered(blocked);
             return;
         }
-        table.awaitIntent(new Read(query, blocked, terms, reply, run).request, blocked.blocker());
-        scheduleTimers();
+        new BlockedQuery(this, table, loop, query, terms, reply, run).await(blocked);
     }
 
     /** Gives up the place of a query whose latest attempt was not blocked. */
@@ -165,42 +162,25 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
         scheduleTimers();
     }
 
-    /** Returns the keys that a query locks, or on which a blocked query holds back new transactions. */
-    private static Footprint footprintOf(Query query) {
-        if (query instanceof KeyLockQuery.Acquire acquire) {
-            Map<ByteKey, Footprint.Access> keys = new LinkedHashMap<>();
-            acquire.shared().forEach(key -> keys.put(new ByteKey(key), Footprint.Access.SHARED));
-            acquire.exclusive().forEach(key -> keys.put(new ByteKey(key), Footprint.Access.EXCLUSIVE));
-            return new Footprint(acquire.owner(), keys, List.of(), false);
-        } else if (query instanceof Query.Get get) {
-            return Footprint.ofKeys(null, List.of(get.key()), false);
-        } else if (query instanceof Query.Describe describe) {
-            return Footprint.ofKeys(null, List.of(describe.key()), false);
-        } else if (query instanceof Query.GetMany many) {
-            return Footprint.ofKeys(null, many.keys(), false);
-        } else if (query instanceof TransactionQuery.Observe observe) {
-            return Footprint.ofKeys(null, observe.keys(), false);
-        } else if (query instanceof RangeQuery.InSlot range) {
-            return Footprint.ofRange(null, range.slot(), KeyRanges.accessible(range.keys()), false);
-        }
-        return Footprint.NONE;
-    }
-
     /** Returns whether this replica is the leader. Empties the table if the leadership or the slots have changed. */
     private boolean leads() {
         ReplicaStatus status = group.status();
         long currentTerm = status.role() == Role.LEADER && group.serves() ? status.term() : NOT_LEADING;
-        Intents current = machine.system().intents;
-        if (currentTerm != term || current != intents) {
+        Intents current = intents();
+        boolean replaced = !knownIntents.refersTo(current);
+        if (replaced) {
+            knownIntents = new WeakReference<>(current);
+            current.onRemoved(intent -> table.intentRemoved(intent.id()));
+        }
+        if (replaced || currentTerm != term) {
             term = currentTerm;
-            intents = current;
-            table.reset(current, status.term() << TICKET_BITS, Refusal.NOT_LEADER);
+            table.reset(status.term() << TICKET_BITS);
         }
         return term != NOT_LEADING;
     }
 
     /** Ticks regularly while the table has contents, so that a change of the leadership or the slots is noticed. */
-    private void scheduleTimers() {
+    void scheduleTimers() {
         if (!ticking && !table.isEmpty()) {
             ticking = true;
             loop.addTicker(this);
@@ -300,8 +280,11 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
 
         @Override
         public void applied(Object result) {
-            reply.applied(result);
-            ended(true);
+            try {
+                reply.applied(result);
+            } finally {
+                ended(true);
+            }
         }
 
         @Override
@@ -366,89 +349,6 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Clock {
         @Override
         public void stillWaiting(long ticket) {
             reply.stillWaiting(ticket);
-        }
-
-        @Override
-        public void refused(Refusal reason) {
-            reply.refused(reason, null);
-        }
-    }
-
-    /** A blocked query in the table. */
-    private final class Read implements LockRequest.Caller, QueryReply {
-        final LockRequest request;
-        private final ReadReply reply;
-        private final Consumer<QueryReply> run;
-        private QueryResult.Blocked blocked;
-
-        Read(Query query, QueryResult.Blocked blocked, WaitTerms terms, ReadReply reply, Consumer<QueryReply> run) {
-            this.blocked = blocked;
-            this.reply = reply;
-            this.run = run;
-            this.request = new LockRequest(Kind.READ, footprintOf(query), terms, this);
-        }
-
-        @Override
-        public void proceed(LockRequest same) {
-            run.accept(this);
-        }
-
-        @Override
-        public void answered(QueryResult result) {
-            onLoop(() -> {
-                // Waiting cannot help if the same intent blocks the query again although the intent is gone.
-                if (result instanceof QueryResult.Blocked again
-                        && (!again.equals(blocked) || table.hasIntent(again.blocker()))) {
-                    blocked = again;
-                    table.awaitIntent(request, again.blocker());
-                } else {
-                    table.remove(request);
-                    reply.answered(result);
-                }
-            });
-        }
-
-        @Override
-        public void refused(Refusal reason, @Nullable String leaderHint) {
-            onLoop(() -> {
-                table.remove(request);
-                reply.refused(reason, leaderHint);
-            });
-        }
-
-        /** Runs the step unless the table has dropped the query while the query was running on another thread. */
-        private void onLoop(Runnable step) {
-            if (!loop.inLoop()) {
-                loop.executeUnlessEnded(() -> resume(step));
-            } else {
-                resume(step);
-            }
-        }
-
-        private void resume(Runnable step) {
-            if (!request.removed) {
-                step.run();
-                scheduleTimers();
-            }
-        }
-
-        @Override
-        public void yieldTo(Blocker blocker) {
-            reply.answered(blocked);
-        }
-
-        @Override
-        public boolean reserveMemory() {
-            return true; // The query consists of its keys, which the table counts.
-        }
-
-        @Override
-        public void stillWaiting(long ticket) {
-            if (request.terms.stated()) {
-                reply.stillWaiting(ticket);
-            } else {
-                reply.answered(blocked);
-            }
         }
 
         @Override

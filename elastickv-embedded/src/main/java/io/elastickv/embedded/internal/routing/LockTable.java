@@ -35,15 +35,17 @@ final class LockTable {
     /** How long a request keeps its place between two attempts. */
     static final long PLACE_KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The leader's clocks. */
-    interface Clock {
+    /** The leader's clocks and its applied state. */
+    interface Leader {
+        Intents intents();
+
         long nowNanos();
 
         /** Returns the time with which a command would be stamped now. */
         long nowMillis();
     }
 
-    private final Clock clock;
+    private final Leader leader;
     private final long maxBytes;
     private final Conflicts conflicts = new Conflicts();
 
@@ -59,17 +61,14 @@ final class LockTable {
     private final Map<TransactionId, Set<LockRequest>> withdrawable = new HashMap<>();
 
     private final NavigableSet<LockRequest> timers = new TreeSet<>(LockTable::byDueTime);
-    private Intents intents;
     private long nextSequence = 1;
     private long bytes;
     private boolean deciding;
 
     /** @param maxBytes the limit for the heap size of the waiting requests and key locks, without their commands */
-    LockTable(Intents intents, Clock clock, long maxBytes) {
-        this.intents = intents;
-        this.clock = clock;
+    LockTable(Leader leader, long maxBytes) {
+        this.leader = leader;
         this.maxBytes = maxBytes;
-        intents.onRemoved(intent -> intentRemoved(intent.id()));
     }
 
     private static int byDueTime(LockRequest first, LockRequest second) {
@@ -129,7 +128,7 @@ final class LockTable {
     }
 
     boolean hasIntent(Blocker blocker) {
-        return intents.find(blocker.transaction(), blocker.slot()) != null;
+        return leader.intents().find(blocker.transaction(), blocker.slot()) != null;
     }
 
     /** Removes a request that has ended, and lets the requests behind it proceed. Idempotent. */
@@ -165,14 +164,9 @@ final class LockTable {
     /**
      * Drops all requests and locks, and refuses the waiting requests.
      *
-     * @param current the intents of the shard's current state
      * @param firstSequence a lower bound for future tickets, which keeps the tickets of different leaders apart
      */
-    void reset(Intents current, long firstSequence, Refusal reason) {
-        if (current != intents) {
-            intents = current;
-            current.onRemoved(intent -> intentRemoved(intent.id()));
-        }
+    void reset(long firstSequence) {
         nextSequence = Math.max(nextSequence, firstSequence);
         List<LockRequest> dropped = List.copyOf(requests.values());
         dropped.forEach(this::discard);
@@ -180,14 +174,14 @@ final class LockTable {
         for (LockRequest request : dropped) {
             Caller caller = takeCaller(request);
             if (caller != null) {
-                caller.refused(reason);
+                caller.refused(Refusal.NOT_LEADER);
             }
         }
     }
 
     /** Returns the time until {@link #runTimers} has work to do, or {@link Long#MAX_VALUE}. */
     long nanosUntilNextTimer() {
-        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().dueNanos - clock.nowNanos();
+        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().dueNanos - leader.nowNanos();
     }
 
     /** Ends the waits, key locks and kept places whose time is up. */
@@ -206,7 +200,7 @@ final class LockTable {
     }
 
     private void enter(LockRequest request) {
-        long now = clock.nowNanos();
+        long now = leader.nowNanos();
         LockRequest previous =
                 request.terms.ticket() == WaitTerms.NO_TICKET ? null : requests.get(request.terms.ticket());
         if (previous != null && isBetweenAttempts(previous)) {
@@ -226,8 +220,11 @@ final class LockTable {
         return request.caller == null && (request.kind == Kind.READ || request.index == conflicts.waiters);
     }
 
-    /** Called while a command is being applied, so the decisions have to follow later. */
-    private void intentRemoved(TransactionId transaction) {
+    /**
+     * Wakes the requests that wait for a transaction. This method is called while a command is being applied, so the
+     * requests proceed only with the next call that changes the table.
+     */
+    void intentRemoved(TransactionId transaction) {
         Set<LockRequest> waiters = intentWaiters.remove(transaction);
         if (waiters != null) {
             wake(waiters);
@@ -261,7 +258,8 @@ final class LockTable {
     }
 
     private void decide(LockRequest request) {
-        Conflicts.Decision decision = conflicts.decide(request, intents, clock.nowMillis(), clock.nowNanos());
+        Conflicts.Decision decision =
+                conflicts.decide(request, leader.intents(), leader.nowMillis(), leader.nowNanos());
         if (decision instanceof Conflicts.WaitFor wait) {
             await(request, wait.other().dependents, wait.maxNanos());
         } else if (decision instanceof Conflicts.WaitForIntent wait) {
@@ -312,7 +310,7 @@ final class LockTable {
                     .computeIfAbsent(request.owner(), any -> new LinkedHashSet<>())
                     .add(request);
         }
-        long leftNanos = request.answerByNanos - clock.nowNanos();
+        long leftNanos = request.answerByNanos - leader.nowNanos();
         if (leftNanos > 0) {
             request.waitsIn = obstacle;
             obstacle.add(request);
@@ -343,7 +341,7 @@ final class LockTable {
 
     private void setTimer(LockRequest request, long nanos) {
         timers.remove(request);
-        request.dueNanos = clock.nowNanos() + nanos;
+        request.dueNanos = leader.nowNanos() + nanos;
         timers.add(request);
     }
 

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.util.List;
@@ -431,6 +432,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                         if (isStillAt(read, asked)) {
                             if (read.query instanceof RangeQuery.InSlot range) {
                                 read.query = range.asOf(millis);
+                            } else if (read.query instanceof TransactionQuery.Read snapshot) {
+                                read.query = snapshot.asOf(millis);
                             }
                             attempt(read);
                         }

@@ -1,0 +1,121 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.command.Blocker;
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.routing.ShardEndpoint.QueryReply;
+import io.elastickv.embedded.internal.routing.ShardEndpoint.ReadReply;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A query that an intent has blocked at the leader. The query waits in the {@link LockTable}, and runs again when the
+ * intent is gone. The query keeps its place in the table while it runs, which may be on another thread.
+ */
+final class BlockedQuery implements LockRequest.Caller, QueryReply {
+    private final LeaderQueue queue;
+    private final LockTable table;
+    private final EventLoop loop;
+    private final ReadReply reply;
+    private final Consumer<QueryReply> run;
+    private final LockRequest request;
+    private QueryResult.@Nullable Blocked lastResult;
+
+    /** @param run runs the query again */
+    BlockedQuery(
+            LeaderQueue queue,
+            LockTable table,
+            EventLoop loop,
+            Query query,
+            WaitTerms terms,
+            ReadReply reply,
+            Consumer<QueryReply> run) {
+        this.queue = queue;
+        this.table = table;
+        this.loop = loop;
+        this.reply = reply;
+        this.run = run;
+        this.request = new LockRequest(LockRequest.Kind.READ, QueryFootprints.ofRead(query), terms, this);
+    }
+
+    /** Waits for the intent that has blocked the query. Must be called on the event loop. */
+    void await(QueryResult.Blocked blocked) {
+        lastResult = blocked;
+        table.awaitIntent(request, blocked.blocker());
+        queue.scheduleTimers();
+    }
+
+    @Override
+    public void proceed(LockRequest same) {
+        run.accept(this);
+    }
+
+    @Override
+    public void answered(QueryResult result) {
+        unlessDropped(() -> {
+            // Waiting cannot help if the same intent blocks the query again although the table does not find it.
+            if (result instanceof QueryResult.Blocked again
+                    && (!again.equals(lastResult) || table.hasIntent(again.blocker()))) {
+                await(again);
+            } else {
+                leave();
+                reply.answered(result);
+            }
+        });
+    }
+
+    @Override
+    public void refused(Refusal reason, @Nullable String leaderHint) {
+        unlessDropped(() -> {
+            leave();
+            reply.refused(reason, leaderHint);
+        });
+    }
+
+    private void leave() {
+        table.remove(request);
+        queue.scheduleTimers();
+    }
+
+    /** Runs the step on the event loop, unless the table has dropped and answered the query while it was running. */
+    private void unlessDropped(Runnable step) {
+        if (!loop.inLoop()) {
+            loop.executeUnlessEnded(() -> runUnlessDropped(step));
+        } else {
+            runUnlessDropped(step);
+        }
+    }
+
+    private void runUnlessDropped(Runnable step) {
+        if (!request.removed) {
+            step.run();
+        }
+    }
+
+    @Override
+    public void yieldTo(Blocker blocker) {
+        reply.answered(new QueryResult.Blocked(blocker));
+    }
+
+    @Override
+    public boolean reserveMemory() {
+        return true; // The query consists of its keys, which the table counts.
+    }
+
+    @Override
+    public void stillWaiting(long ticket) {
+        if (request.terms.stated()) {
+            reply.stillWaiting(ticket);
+        } else {
+            reply.answered(Objects.requireNonNull(lastResult));
+        }
+    }
+
+    @Override
+    public void refused(Refusal reason) {
+        reply.refused(reason, null);
+    }
+}

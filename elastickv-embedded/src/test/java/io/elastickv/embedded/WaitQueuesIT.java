@@ -1,0 +1,188 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.SlotBatch;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how requests wait at the leader for the keys of transactions. */
+final class WaitQueuesIT extends ServicesFixture {
+
+    /** A live transaction that has prepared to set a key to 100, and that commits when it is closed. */
+    private final class Prepared implements AutoCloseable {
+        private final ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
+        private final TransactionId id;
+        private final int slot;
+
+        Prepared(Bytes key) {
+            slot = KeySlot.of(key);
+            id = new TransactionId(1, key.hashCode(), slot, System.currentTimeMillis() + 600_000);
+            TransactionCommand.Part part = new TransactionCommand.Part(
+                    slot,
+                    SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
+            assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
+                    .isEqualTo(new CommandResult.BatchDone(true, List.of()));
+            TransactionCommand heartbeat = new TransactionCommand.Heartbeat(slot, List.of(id), List.of());
+            var unused = heartbeats.scheduleWithFixedDelay(
+                    () -> NodeInspection.send(node, heartbeat), 0, 200, TimeUnit.MILLISECONDS);
+        }
+
+        @Override
+        public void close() {
+            NodeInspection.send(node, new TransactionCommand.FinishSlots(id, List.of(slot), true));
+            heartbeats.shutdown();
+        }
+    }
+
+    /** A range query succeeds only once its node knows that the third cluster version is active. */
+    @BeforeEach
+    void awaitTheThirdVersion() {
+        for (ElastickvNode through : allNodes()) {
+            await().atMost(PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .ignoreException(UnavailableException.class)
+                    .until(() -> through.store().partition(b("{empty}")).count() == 0);
+        }
+    }
+
+    @Test
+    void blockedWritesAreAppliedInArrivalOrderAfterSeveralAttempts() {
+        Bytes key = b("order");
+        List<CompletableFuture<Long>> increments = new ArrayList<>();
+        try (Prepared unused = new Prepared(key)) {
+            for (ElastickvNode through : allNodes()) {
+                increments.add(through.store().async().increment(key, 1));
+                awaitWaiting(key, increments.size());
+            }
+            long retries = client.callMetrics().retries();
+            await().atMost(PATIENCE).until(() -> client.callMetrics().retries() >= retries + 2);
+        }
+        assertThat(increments).extracting(CompletableFuture::join).containsExactly(101L, 102L, 103L, 104L);
+    }
+
+    @Test
+    void aWriteThatTimesOutWhileWaitingIsNotAppliedAndLeavesNothingInTheLog() {
+        Bytes key = b("timeout");
+        Bytes value = Bytes.copyOf(new byte[1 << 20]);
+        long logBytes = node.metrics().logBytes();
+        try (Prepared unused = new Prepared(key)) {
+            Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
+                    .map(through -> through.store().withTimeout(Duration.ofMillis(1_500)))
+                    .map(store -> store.async().put(key, value))
+                    .toList()
+                    .forEach(put -> assertThatThrownBy(put::join)
+                            .cause()
+                            .isInstanceOf(UnavailableException.class)
+                            .hasMessageContaining("locked by a transaction"));
+        }
+        assertThat(client.store().increment(key, 1)).isEqualTo(101);
+        assertThat(node.metrics().logBytes() - logBytes).isLessThan(value.length());
+    }
+
+    @Test
+    void blockedReadsOfAllNodesWaitAtTheLeaderAndSeeTheCommittedValue() {
+        Bytes key = b("read");
+        List<CompletableFuture<Bytes>> reads = new ArrayList<>();
+        try (Prepared unused = new Prepared(key)) {
+            allNodes()
+                    .forEach(through -> reads.add(inThread(
+                            () -> through.store().get(key).orElseThrow().value())));
+            awaitWaiting(key, reads.size());
+        }
+        assertThat(reads).extracting(CompletableFuture::join).containsOnly(b("100"));
+    }
+
+    @Test
+    void waitersFollowTheirKeyToANewLeaderAndThroughASplitAndAMerge() {
+        Bytes key = b("moving");
+        int shard = cluster.shardOf(key);
+        List<CompletableFuture<Long>> increments = new ArrayList<>();
+        try (Prepared unused = new Prepared(key)) {
+            allNodes().forEach(through -> increments.add(through.store().async().increment(key, 1)));
+            awaitWaiting(key, increments.size());
+
+            int next = (cluster.awaitLeaderOf(shard) + 1) % cluster.size();
+            node.admin().transferLeadership(shard, LocalCluster.nameOf(next), PATIENCE);
+            awaitWaiting(key, increments.size());
+
+            node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
+            await().atMost(PATIENCE).until(() -> cluster.shardOf(key) != shard);
+            awaitWaiting(key, increments.size());
+            node.admin().mergeShards(shard, PATIENCE);
+        }
+        assertThat(increments).extracting(CompletableFuture::join).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
+    }
+
+    /** The transactions do not conflict with each other, so some of them have intents in each shard at all times. */
+    @Test
+    void clearIsNotStarvedByTransactionsThatOnlyWrite() {
+        AtomicBoolean running = new AtomicBoolean(true);
+        AtomicLong commits = new AtomicLong();
+        List<CompletableFuture<Boolean>> writers = IntStream.range(0, 24)
+                .mapToObj(writer -> inThread(() -> {
+                    while (running.get()) {
+                        cluster.store(writer % 3).transact(tx -> {
+                            IntStream.range(0, 8).forEach(i -> tx.put(b("blind " + writer + " " + i), b("value")));
+                            return true;
+                        });
+                        commits.incrementAndGet();
+                    }
+                    return true;
+                }))
+                .toList();
+        try {
+            for (int round = 0; round < 3; round++) {
+                long before = commits.get();
+                await().atMost(PATIENCE).until(() -> commits.get() > before + 24);
+                client.store().put(b("doomed"), b("value"));
+                client.store().clear();
+                assertThat(client.store().get(b("doomed"))).isEmpty();
+            }
+        } finally {
+            running.set(false);
+            writers.forEach(CompletableFuture::join);
+        }
+    }
+
+    private List<ElastickvNode> allNodes() {
+        return Stream.concat(cluster.running().stream(), Stream.of(client)).toList();
+    }
+
+    private void awaitWaiting(Bytes key, int requests) {
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+            int shard = cluster.shardOf(key);
+            ShardHost host = ((EmbeddedNode) cluster.node(cluster.awaitLeaderOf(shard)))
+                    .hosts()
+                    .get(shard);
+            return host != null
+                    && CompletableFuture.supplyAsync(host.endpoint()::waitingRequests, host.loop())
+                                    .join()
+                            == requests;
+        });
+    }
+}
