@@ -502,7 +502,6 @@ public sealed interface Command extends Encodable {
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
             case 50 -> RangeCommand.Delete.read(in);
-            case 51 -> RangeCommand.Reserve.read(in);
             case 52 -> OwnershipCommand.CopyPart.read(in);
             case 53 -> new OwnershipCommand.DiscardCopy(CopyId.read(in));
             default -> throw new MalformedMessageException("unknown command type " + type);

@@ -17,8 +17,6 @@ import io.elastickv.embedded.internal.storage.ShardStore;
  * unless a transaction blocks them.
  */
 final class ServiceExecutor {
-    private static final CommandResult DONE = new CommandResult.Done();
-
     private final CommandResult wrongShard;
     private final SlotRanges owned;
     private final ServiceState system;
@@ -67,10 +65,6 @@ final class ServiceExecutor {
     private CommandResult onRange(RangeCommand command) {
         long now = system.entries.now();
         Blocker blocker = system.intents.blocker(command.slot(), KeyRanges.accessible(command.keys()), true, now);
-        if (command instanceof RangeCommand.Reserve reserve) {
-            system.reservations.update(reserve, blocker, now);
-            return blocker != null && reserve.active() ? new CommandResult.Blocked(blocker) : DONE;
-        }
         return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 }

@@ -18,9 +18,7 @@ final class RangeCodecTest {
 
     @Test
     void theCommandsKeepTheirBytes() {
-        assertThat(Samples.rangeCommands())
-                .map(RangeCodecTest::hex)
-                .containsExactly("3205" + KEYS, "3305" + KEYS + "0000000000000007" + "01");
+        assertThat(Samples.rangeCommands()).map(RangeCodecTest::hex).containsExactly("3205" + KEYS);
     }
 
     @Test

@@ -235,7 +235,7 @@ final class Samples {
 
     static List<Command> rangeCommands() {
         KeyBounds keys = new KeyBounds(b("a"), b("b"));
-        return List.of(new RangeCommand.Delete(5, keys), new RangeCommand.Reserve(5, keys, 7, true));
+        return List.of(new RangeCommand.Delete(5, keys));
     }
 
     static List<Query> rangeQueries() {

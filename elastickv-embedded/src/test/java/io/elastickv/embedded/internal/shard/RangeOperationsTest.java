@@ -286,29 +286,6 @@ final class RangeOperationsTest {
                 .isInstanceOf(CommandResult.Blocked.class);
     }
 
-    private boolean isDelayed(Command command) {
-        return shard.machine.system().reservations.delays(command, shard.nowMillis);
-    }
-
-    @Test
-    void aReservationDelaysYoungerTransactionsInItsRangeUntilItEnds() {
-        shard.apply(prepare(10, write(5)));
-        assertThat(shard.apply(new RangeCommand.Reserve(SLOT, bounds(between(0, 9)), 1, true)))
-                .isInstanceOf(CommandResult.Blocked.class);
-        assertThat(isDelayed(prepare(11, write(6)))).isTrue();
-        assertThat(isDelayed(prepare(9, write(6)))).as("older").isFalse();
-        assertThat(isDelayed(prepare(10, write(6)))).as("the same").isFalse();
-        assertThat(isDelayed(prepare(11, write(9)))).as("outside").isFalse();
-        assertThat(isDelayed(write(6))).as("no transaction").isFalse();
-
-        shard.apply(new RangeCommand.Reserve(SLOT, bounds(between(0, 9)), 1, false));
-        assertThat(isDelayed(prepare(11, write(6)))).as("released").isFalse();
-
-        shard.apply(new RangeCommand.Reserve(SLOT, bounds(between(0, 9)), 2, true));
-        shard.nowMillis += 1_000;
-        assertThat(isDelayed(prepare(11, write(6)))).as("abandoned").isFalse();
-    }
-
     @Test
     void aRepeatedDeleteReturnsItsFirstResultAndDeletesNothingMore() {
         long session = ((CommandResult.SessionOpened) shard.apply(new Command.OpenSession("n"))).sessionId();
