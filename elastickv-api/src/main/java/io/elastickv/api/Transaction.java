@@ -21,9 +21,9 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>All reads see a consistent snapshot, together with the transaction's own writes. Writes are buffered until the
- * transaction commits. Each read also checks that the keys read earlier have not changed, so use {@link #getAll} to
- * read many keys. If an earlier key has changed, the read aborts the attempt with a
- * {@link java.util.concurrent.CancellationException}, and the body runs again.
+ * transaction commits. Each read of a new key waits for a response from the key's shard, so {@link #getAll} is the
+ * fastest way to read many keys. If a read finds that the data read earlier has changed, the read aborts the attempt
+ * with a {@link java.util.concurrent.CancellationException}, and the body runs again.
  *
  * <p>The methods throw {@link InvalidRequestException} if the transaction exceeds {@link #MAX_KEYS} or
  * {@link #MAX_BYTES}, and {@link IllegalStateException} if they are called after the body has returned.
@@ -34,6 +34,9 @@ public interface Transaction {
 
     /** The maximum total size, in bytes, of a transaction's keys and of the values that it writes (4 MiB). */
     int MAX_BYTES = 4 << 20;
+
+    /** The maximum total number of entries that the calls of {@link #list} may return in one transaction. */
+    int MAX_RANGE_ENTRIES = 10_000;
 
     /**
      * Reads the value of a key.
@@ -82,7 +85,7 @@ public interface Transaction {
 
     /**
      * Reads the value of a key together with its version and expiry time. A value that has been written but not
-     * committed yet has the version 0, and its expiry time is estimated with this node's clock.
+     * committed yet has the version 0, and its expiry time is an estimate.
      *
      * @param key the key to read
      * @return the value, or an empty optional if the key does not exist
@@ -90,6 +93,55 @@ public interface Transaction {
      */
     default Optional<VersionedValue> getVersioned(Bytes key) {
         throw new UnsupportedOperationException("getVersioned");
+    }
+
+    /**
+     * Reads the version, value length and expiry of a key, without needing to transfer its value. A value that has been
+     * written but not committed yet has the version 0, and its expiry time is an estimate.
+     *
+     * @param key the key to read
+     * @return the metadata, or an empty optional if the key does not exist
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default Optional<KeyInfo> metadata(Bytes key) {
+        throw new UnsupportedOperationException("metadata");
+    }
+
+    /**
+     * Reads the first entries of a range within one partition. The result includes the transaction's own puts and
+     * deletes.
+     *
+     * <p>The transaction commits only if nobody else has added, changed or removed an entry in the part of the range
+     * that was read. If the result has {@code limit} entries, that part ends with the last of them. Otherwise it is the
+     * whole range. Each distinct start of a range counts as one key towards {@link #MAX_KEYS}.
+     *
+     * @param <K> the type of the range's keys
+     * @param <V> the type of the range's values
+     * @param range a range within one partition, such as {@link PartitionedMap#partition} returns
+     * @param limit the maximum number of entries
+     * @return an unmodifiable list of the entries, in the order of the range
+     * @throws InvalidRequestException if the range spans several partitions, if the limit is negative, or if the
+     *     transaction would exceed {@link #MAX_RANGE_ENTRIES}
+     * @throws IllegalArgumentException if the range was not obtained from a node
+     * @throws CodecException if a stored entry cannot be decoded
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <K, V> List<Map.Entry<K, V>> list(KeyRange<K, V> range, int limit) {
+        throw new UnsupportedOperationException("list");
+    }
+
+    /**
+     * Reads the first entry of a range within one partition, like {@link #list} with a limit of one.
+     *
+     * @param <K> the type of the range's keys
+     * @param <V> the type of the range's values
+     * @param range a range within one partition; pass a {@linkplain KeyRange#reversed reversed} range for the last
+     *     entry
+     * @return the entry, or an empty optional if the range is empty
+     * @throws InvalidRequestException if the range spans several partitions
+     */
+    default <K, V> Optional<Map.Entry<K, V>> first(KeyRange<K, V> range) {
+        return list(range, 1).stream().findFirst();
     }
 
     /**
@@ -141,6 +193,18 @@ public interface Transaction {
      * @param key the key to delete
      */
     void delete(Bytes key);
+
+    /**
+     * Deletes a key, and reports a last value to watches. A watch sees a put of the tombstone followed by the deletion,
+     * and can thereby tell why the key was deleted. No read ever returns the tombstone.
+     *
+     * @param key the key to delete
+     * @param tombstone the value that watches see before the deletion
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default void deleteWithTombstone(Bytes key, Bytes tombstone) {
+        throw new UnsupportedOperationException("deleteWithTombstone");
+    }
 
     /**
      * Removes an entry from a map.

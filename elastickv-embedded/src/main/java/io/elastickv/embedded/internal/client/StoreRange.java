@@ -166,6 +166,34 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
         return new Entries();
     }
 
+    /**
+     * Returns a range for use in a transaction.
+     *
+     * @throws IllegalArgumentException if a node did not create the range
+     * @throws io.elastickv.api.InvalidRequestException if the range does not lie within one partition
+     */
+    public static <K, V> StoreRange<K, V> inOnePartition(KeyRange<K, V> range) {
+        if (!(Objects.requireNonNull(range, "range") instanceof StoreRange<K, V> own)) {
+            throw new IllegalArgumentException(
+                    "the range was not created by an Elastickv node; pass a range obtained from a map or the store");
+        }
+        if (!(own.source instanceof PartitionSource)) {
+            throw ApiMapping.invalid("A transaction can read a range only within one partition, but this range spans"
+                    + " a whole map. Use partition() of a PartitionedMap, or narrow the range to a prefix that"
+                    + " contains a complete hash tag.");
+        }
+        return own;
+    }
+
+    /** Returns the stored keys that the range covers. */
+    public KeyInterval keys() {
+        return keys;
+    }
+
+    public boolean isReversed() {
+        return reverse;
+    }
+
     /** Returns the keys of this range that follow a cursor. */
     KeyInterval keysAfter(String cursor) {
         byte[] key = RangeCursor.decode(format.prefix(), reverse, cursor);
@@ -182,7 +210,8 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
         return ReservedKeys.startsWith(other, Arrays.copyOf(tagged, tagEnd));
     }
 
-    Map.Entry<K, V> decode(Map.Entry<Bytes, VersionedValue> stored) {
+    /** Converts a stored entry to an entry of this range. */
+    public Map.Entry<K, V> decode(Map.Entry<Bytes, VersionedValue> stored) {
         return format.entry().apply(stored.getKey(), stored.getValue());
     }
 

@@ -42,6 +42,28 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         }
     }
 
+    /**
+     * The state of a key in a {@link Found}.
+     *
+     * @param value the entry, or null if the key is absent; the entry's value is empty if the answer omits it
+     * @param valueLength the length of the stored value
+     * @param unchangedSince a version after which the key has not been written, deleted, expired or given another
+     *     expiry
+     */
+    record KeyState(@Nullable StoredValue value, int valueLength, long unchangedSince) implements Writable {
+
+        @Override
+        public void writeTo(ByteWriter out) {
+            StoredValue.writeNullable(value, out);
+            out.putVarint(valueLength).putVarint(unchangedSince);
+        }
+
+        static KeyState read(ByteReader in) {
+            return new KeyState(
+                    StoredValue.readNullable(in), in.getVarint(CommandLimits.MAX_VALUE_BYTES), in.getVarint());
+        }
+    }
+
     /** The result of a {@link TransactionQuery.Check}. */
     enum Verdict {
         /** The key or range has not changed at any time since the version that the check names. */
@@ -66,7 +88,7 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
     record Found(
             long version,
             long nowMillis,
-            List<Observed.Seen> keys,
+            List<KeyState> keys,
             @Nullable RangePage page,
             List<Verdict> verdicts,
             @Nullable List<Integer> changes)
@@ -113,7 +135,7 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
             return new Found(
                     in.getVarint(),
                     in.getVarint(),
-                    in.getList(in.getCount(2), () -> Observed.Seen.read(in)),
+                    in.getList(in.getCount(3), () -> KeyState.read(in)),
                     in.getBoolean() ? RangePage.read(in) : null,
                     in.getList(in.getCount(1), () -> in.getOneOf(VERDICTS)),
                     in.getBoolean() ? in.getList(in.getCount(Integer.BYTES), in::getInt) : null);

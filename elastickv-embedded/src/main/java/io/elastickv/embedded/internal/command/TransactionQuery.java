@@ -37,6 +37,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
      * slots from {@code slot} to {@code lastSlot}. Requires the third cluster version.
      *
      * @param keys the keys to read
+     * @param maxValueBytes the maximum total size of the values in the answer; other keys are only described
      * @param page the page to read, or null
      * @param changesAfter the version after which the answer should list the changed keys, or {@link #NO_VERSION}
      * @param asOfMillis the time by which the query judges expiry, or 0 if the query uses the leader's clock
@@ -45,6 +46,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
             int slot,
             int lastSlot,
             List<byte[]> keys,
+            int maxValueBytes,
             RangeQuery.@Nullable Page page,
             List<Check> checks,
             long changesAfter,
@@ -63,7 +65,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
 
         /** Returns the query that is sent after {@link QueryResult.NeedsTime}; see {@link RangeQuery.InSlot#asOf}. */
         public Read asOf(long millis) {
-            return new Read(slot, lastSlot, keys, page, checks, changesAfter, millis);
+            return new Read(slot, lastSlot, keys, maxValueBytes, page, checks, changesAfter, millis);
         }
 
         @Override
@@ -74,7 +76,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
         @Override
         public void writeBody(ByteWriter out) {
             Fields.putKeys(out.putVarint(slot).putVarint(lastSlot), keys);
-            out.putBoolean(page != null);
+            out.putVarint(maxValueBytes).putBoolean(page != null);
             if (page != null) {
                 page.writeBody(out);
             }
@@ -87,6 +89,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
                     Fields.slot(in),
                     Fields.slot(in),
                     Fields.keys(in),
+                    in.getVarint(Integer.MAX_VALUE),
                     in.getBoolean() ? RangeQuery.Page.read(in) : null,
                     in.getList(in.getCount(4), () -> Check.read(in)),
                     in.getZigzag(),

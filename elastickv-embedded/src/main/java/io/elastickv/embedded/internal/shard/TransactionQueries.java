@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.RangePage;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
+import io.elastickv.embedded.internal.command.TransactionAnswer.KeyState;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Observed.Seen;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
 import io.elastickv.embedded.internal.command.TransactionQuery;
@@ -33,7 +34,7 @@ final class TransactionQueries {
     private final long version;
     private final long now;
     private final ChangeJournal journal;
-    private final List<Seen> keys = new ArrayList<>();
+    private final List<KeyState> keys = new ArrayList<>();
     private final List<Verdict> verdicts = new ArrayList<>();
     private @Nullable RangePage page;
 
@@ -82,7 +83,7 @@ final class TransactionQueries {
 
     /** Each step returns null if the step has succeeded, and otherwise the result that ends the query. */
     private QueryResult read(TransactionQuery.Read query) {
-        QueryResult refusal = readKeys(query.keys());
+        QueryResult refusal = readKeys(query.keys(), query.maxValueBytes());
         RangeQuery.Page wanted = query.page();
         if (refusal == null && wanted != null) {
             refusal = readPage(wanted);
@@ -99,23 +100,35 @@ final class TransactionQueries {
                         version, now, keys, page, verdicts, journal.changesAfter(query.changesAfter()));
     }
 
-    private @Nullable QueryResult readKeys(List<byte[]> wanted) {
+    private @Nullable QueryResult readKeys(List<byte[]> wanted, int maxValueBytes) {
         long bytes = 0;
         for (int i = 0; i < wanted.size() && bytes < MAX_VALUE_BYTES; i++) {
             byte[] key = wanted.get(i);
-            QueryResult result = state.queries.execute(new Query.Get(key), now, true);
-            if (!(result instanceof QueryResult.Value found)) {
+            int slot = KeySlot.of(key);
+            if (!state.owned.contains(slot)) {
+                return new QueryResult.WrongShard(state.epoch);
+            }
+            EntryInfo evenExpired = state.store.describe(slot, key);
+            boolean withValue = evenExpired != null && bytes + evenExpired.valueLength() <= maxValueBytes;
+            QueryResult result =
+                    state.queries.execute(withValue ? new Query.Get(key) : new Query.Describe(key), now, true);
+            StoredValue value;
+            if (result instanceof QueryResult.Value found) {
+                value = found.value();
+            } else if (result instanceof QueryResult.Described found) {
+                value = found.exists() ? SlotQueries.withoutValue(evenExpired) : null;
+            } else {
                 return result;
             }
-            StoredValue value = found.value();
-            if (value != null) {
-                bytes += value.value().length;
-                keys.add(new Seen(value, Math.max(value.version(), journal.lastExpiryChange())));
+            if (evenExpired == null) {
+                keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
+            } else if (value == null) {
+                // An expiry has no version, so nothing shows that the key was absent at any earlier time.
+                keys.add(new KeyState(null, 0, version + 1));
             } else {
-                // An expiry has no version, so nothing shows that an expired key was absent at any earlier time.
-                int slot = KeySlot.of(key);
-                boolean expired = state.store.describe(slot, key) != null;
-                keys.add(new Seen(null, expired ? version + 1 : journal.absentSince(slot, key)));
+                bytes += value.value().length;
+                long since = Math.max(value.version(), journal.lastExpiryChange());
+                keys.add(new KeyState(value, evenExpired.valueLength(), since));
             }
         }
         return null;

@@ -14,11 +14,13 @@ final class TransactionReadSamples {
         return List.of(
                 new TransactionQuery.Observe(1, List.of(b("k")), true, false),
                 new TransactionAnswer.Observed(9, List.of(new TransactionAnswer.Observed.Seen(null, 8))),
-                new TransactionQuery.Read(1, 2, List.of(b("k")), null, List.of(), TransactionQuery.Read.NO_VERSION, 0),
+                new TransactionQuery.Read(
+                        1, 2, List.of(b("k")), 100, null, List.of(), TransactionQuery.Read.NO_VERSION, 0),
                 new TransactionQuery.Read(
                         1,
                         2,
                         List.of(),
+                        0,
                         new RangeQuery.Page(1, bounds, true, 3),
                         List.of(
                                 new TransactionQuery.Check(new Command.Requirement(b("k"), Precondition.ABSENT), 4),
@@ -29,7 +31,7 @@ final class TransactionReadSamples {
                         6,
                         7),
                 new TransactionAnswer.Found(
-                        9, 10, List.of(new TransactionAnswer.Observed.Seen(null, 8)), null, List.of(), null),
+                        9, 10, List.of(new TransactionAnswer.KeyState(null, 0, 8)), null, List.of(), null),
                 new TransactionAnswer.Found(
                         9,
                         10,

@@ -46,7 +46,7 @@ final class TransactionReadsTest {
     }
 
     private static Query query(List<byte[]> keys, RangeQuery.Page page, List<Check> checks, long changesAfter) {
-        return new TransactionQuery.Read(0, KeySlot.COUNT - 1, keys, page, checks, changesAfter, 0);
+        return new TransactionQuery.Read(0, KeySlot.COUNT - 1, keys, Integer.MAX_VALUE, page, checks, changesAfter, 0);
     }
 
     private Found read(String key) {
@@ -211,10 +211,10 @@ final class TransactionReadsTest {
         List<Check> checks = List.of(
                 new Check(new Command.Requirement(b("a"), new RangeUnchanged(bounds, 2, 3, 4, 5)), 4),
                 new Check(new Command.Requirement(b("a"), new Precondition.RangeLocked(bounds)), NO_VERSION));
-        Query read =
-                new TransactionQuery.Read(1, 2, List.of(b("k")), new RangeQuery.Page(1, bounds, true, 3), checks, 6, 7);
+        Query read = new TransactionQuery.Read(
+                1, 2, List.of(b("k")), 9, new RangeQuery.Page(1, bounds, true, 3), checks, 6, 7);
         assertThat(HexFormat.of().formatHex(QueryCodec.encode(read)))
-                .isEqualTo("0112" + "0102" + "01016b" + "01" + "01" + "0161010162" + "010300" + "02"
+                .isEqualTo("0112" + "0102" + "01016b09" + "01" + "01" + "0161010162" + "010300" + "02"
                         + "016107" + "0161010162" + "020304" + "0000000000000005" + "08"
                         + "016108" + "0161010162" + "01" + "0c07");
         Found found = new Found(9, 10, List.of(), null, List.of(Verdict.EQUAL), List.of(Found.fingerprint(1, b("k"))));

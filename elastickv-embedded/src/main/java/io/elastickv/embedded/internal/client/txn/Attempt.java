@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Attempt implements AutoCloseable {
 
+    /** A shard returns larger amounts of values only when a body asks for them. */
+    private static final int PREFETCH_BYTES = 2 << 20;
+
     final Draft draft = new Draft();
 
     private final Store store;
@@ -32,6 +36,7 @@ final class Attempt implements AutoCloseable {
     private final KeyLocks.Purpose purpose;
     private final @Nullable KeyLocks locks;
 
+    private @Nullable RangeLocks rangeLocks;
     private boolean conflicted;
 
     /** Whether the draft was read from a replica that may be behind, so that even a read-only draft needs a commit. */
@@ -95,7 +100,9 @@ final class Attempt implements AutoCloseable {
         }
         unconfirmed = fromLocalReplica && ReadSet.areInOneSlot(keys);
         Store inTime = store.until(deadlineNanos);
-        return (unconfirmed ? draft.reads.readUnconfirmed(inTime, keys) : draft.reads.read(inTime, keys))
+        return (unconfirmed
+                        ? draft.reads.readUnconfirmed(inTime, keys)
+                        : draft.reads.read(inTime, keys, PREFETCH_BYTES))
                 // If the values are too large to fetch together, the bodies fetch only the values that they use.
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof InvalidRequestException
                         ? CompletableFuture.completedFuture(true)
@@ -105,33 +112,66 @@ final class Attempt implements AutoCloseable {
     /**
      * Makes the stored state of the keys available in the draft. Blocks if a key has not been fetched yet.
      *
+     * @param withValues whether the caller needs the values, and not only the metadata
      * @throws CancellationException after a conflict
      */
-    void read(List<Bytes> keys, long callDeadlineNanos) {
+    void read(List<Bytes> keys, boolean withValues, long callDeadlineNanos) {
         List<Bytes> missing = new ArrayList<>();
         for (Bytes key : keys) {
-            draft.readKeys.add(key);
-            if (!draft.reads.contains(key)) {
+            if (!draft.reads.contains(key, withValues)) {
                 missing.add(key);
             }
         }
         if (!conflicted && !missing.isEmpty()) {
-            conflicted = !fetch(missing, callDeadlineNanos);
+            conflicted = !fetch(missing, withValues ? ReadSet.ALL_VALUES : 0, callDeadlineNanos);
         }
+        draft.readKeys.addAll(keys);
+        checkNotConflicted();
+    }
+
+    /** Throws {@link CancellationException} if a read has found a conflict. */
+    void checkNotConflicted() {
         if (conflicted) {
             throw new CancellationException("a key that the transaction read has changed; let this"
                     + " exception propagate so that the transaction is retried");
         }
     }
 
-    private boolean fetch(List<Bytes> keys, long callDeadlineNanos) {
-        try {
-            return (locks == null || store.await(false, here -> lock(keys, key -> false)))
-                    && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here.direct(), keys));
-        } catch (RuntimeException e) {
-            draft.readKeys.removeAll(new HashSet<>(keys));
-            throw e;
+    private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
+        return (locks == null || store.await(false, here -> lock(keys, key -> false)))
+                && store.until(callDeadlineNanos)
+                        .await(false, here -> draft.reads.read(here.direct(), keys, maxValueBytes));
+    }
+
+    /**
+     * Fetches the start of an interval within one partition. Blocks until the draft's reads contain more of it.
+     *
+     * @param needed the number of entries that the caller still needs
+     * @throws CancellationException after a conflict
+     */
+    void readRange(KeyInterval keys, boolean reverse, int needed, long callDeadlineNanos) {
+        checkNotConflicted();
+        Store inTime = store.until(callDeadlineNanos);
+        conflicted = (isLocking() && !lockRange(keys))
+                || !inTime.await(false, here -> draft.reads.readRange(here.direct(), keys, reverse, needed));
+        checkNotConflicted();
+    }
+
+    /**
+     * Locks an interval. Attempts that read from the same partition first take turns on a key that stands for the
+     * partition. Otherwise all of them would get the shared lock, and only one of them could commit its writes.
+     */
+    private boolean lockRange(KeyInterval keys) {
+        List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));
+        return store.await(false, here -> lock(partition, key -> false))
+                && store.await(false, here -> lockInterval(keys));
+    }
+
+    private synchronized CompletableFuture<Boolean> lockInterval(KeyInterval keys) {
+        if (rangeLocks == null) {
+            rangeLocks = new RangeLocks(coordinator);
         }
+        return closed ? CompletableFuture.completedFuture(false) : rangeLocks.lock(keys);
     }
 
     /** Returns whether the results of the bodies are final only after {@link #commit}. */
@@ -162,6 +202,9 @@ final class Attempt implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
+        if (rangeLocks != null) {
+            rangeLocks.close();
+        }
         if (locks != null) {
             locks.close();
         }

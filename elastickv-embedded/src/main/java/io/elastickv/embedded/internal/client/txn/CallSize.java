@@ -21,6 +21,7 @@ final class CallSize {
     private final Set<Bytes> keys = new HashSet<>();
     private final List<Bytes> declaredKeys;
     private long bytes;
+    private int rangeEntries;
 
     /** Whether all keys, including the declared keys, are known to be in {@link #slot}. */
     private boolean inOneSlot;
@@ -39,6 +40,19 @@ final class CallSize {
             ApiMapping.checkKey(key);
             size.add(key, 0);
         }
+    }
+
+    /** Returns the number of entries that the body may still get from ranges. */
+    int rangeEntriesLeft() {
+        return Transaction.MAX_RANGE_ENTRIES - rangeEntries;
+    }
+
+    void addRangeEntries(int entries) {
+        if (entries > rangeEntriesLeft()) {
+            throw ApiMapping.invalid("the transaction reads more than " + Transaction.MAX_RANGE_ENTRIES
+                    + " entries from ranges; pass a smaller limit or split it into smaller transactions");
+        }
+        rangeEntries += entries;
     }
 
     void add(Bytes key, int addedValueBytes) {

@@ -30,12 +30,16 @@ final class Draft {
     /**
      * The state of a key after an uncommitted write.
      *
-     * @param value the new value, or null if the key is deleted
+     * @param value the new value, or null if the key is deleted; meaningless if the write {@link #keepsStoredValue}
      * @param version the stored version if only the expiry has changed so far, and otherwise 0
      * @param onlyExpiry whether this write leaves the value unchanged
      */
     record Write(@Nullable Bytes value, ExpiryChange expiry, long version, boolean onlyExpiry) {
         static final Write DELETION = new Write(null, ExpiryChange.NEVER, 0, false);
+
+        boolean keepsStoredValue() {
+            return version != 0;
+        }
 
         int valueBytes() {
             return value == null || onlyExpiry ? 0 : value.length();
@@ -64,6 +68,10 @@ final class Draft {
 
     /** No watch sees a system entry, so only its last write is committed. */
     private final Map<Bytes, Write> systemWrites = new LinkedHashMap<>();
+
+    /** Follows all writes, including those of the running call, once a call has read a range. */
+    @Nullable
+    RangeOverlay overlay;
 
     private long bytes;
     private boolean hasImminentExpiry;

@@ -4,15 +4,23 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Fence;
+import io.elastickv.api.KeyInfo;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.StoreRange;
 import io.elastickv.embedded.internal.command.ExpiryChange;
+import io.elastickv.embedded.internal.command.RangePage;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,6 +42,7 @@ final class DraftTransaction implements Transaction {
     private final long deadlineNanos;
     private final CallSize size;
     private final Map<Bytes, Draft.Write> writes = new LinkedHashMap<>();
+    private final Map<Bytes, Bytes> tombstones = new LinkedHashMap<>();
     private final Set<Fence> fences = new LinkedHashSet<>();
     private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
     private boolean ended;
@@ -45,11 +54,15 @@ final class DraftTransaction implements Transaction {
         this.deadlineNanos = deadlineNanos;
     }
 
-    private void use(Bytes key, int addedValueBytes) {
+    private void checkNotEnded() {
         if (ended) {
             throw new IllegalStateException(
                     "the transaction has ended; use the Transaction object only inside the transaction body");
         }
+    }
+
+    private void use(Bytes key, int addedValueBytes) {
+        checkNotEnded();
         ApiMapping.checkKey(key);
         size.add(key, addedValueBytes);
     }
@@ -59,8 +72,8 @@ final class DraftTransaction implements Transaction {
         return own != null ? own : draft.latestWrite(key);
     }
 
-    private @Nullable StoredValue stored(Bytes key) {
-        attempt.read(List.of(key), deadlineNanos);
+    private @Nullable StoredValue stored(Bytes key, boolean withValue) {
+        attempt.read(List.of(key), withValue, deadlineNanos);
         return draft.reads.value(key);
     }
 
@@ -68,10 +81,10 @@ final class DraftTransaction implements Transaction {
     @Nullable
     Bytes value(Bytes key) {
         Draft.Write write = latestWrite(key);
-        if (write != null) {
+        if (write != null && !write.keepsStoredValue()) {
             return write.value();
         }
-        StoredValue stored = stored(key);
+        StoredValue stored = stored(key, true);
         return stored == null ? null : UnsafeBytes.wrap(stored.value());
     }
 
@@ -84,7 +97,7 @@ final class DraftTransaction implements Transaction {
     @Override
     public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
         keys.forEach(key -> use(key, 0));
-        attempt.read(keys.stream().filter(key -> latestWrite(key) == null).toList(), deadlineNanos);
+        attempt.read(keys.stream().filter(key -> latestWrite(key) == null).toList(), true, deadlineNanos);
         Map<Bytes, Bytes> values = new LinkedHashMap<>();
         for (Bytes key : keys) {
             Bytes value = value(key);
@@ -116,21 +129,90 @@ final class DraftTransaction implements Transaction {
     @Override
     public Optional<VersionedValue> getVersioned(Bytes key) {
         use(key, 0);
+        return Optional.ofNullable(entry(key, true)).map(ApiMapping::toApiValue);
+    }
+
+    /** Returns the entry that a key will have after the commit. Without {@code withValue}, the value may be empty. */
+    private @Nullable StoredValue entry(Bytes key, boolean withValue) {
         Draft.Write write = latestWrite(key);
         if (write == null) {
-            return Optional.ofNullable(stored(key)).map(ApiMapping::toApiValue);
+            return stored(key, withValue);
         }
-        Bytes value = write.value();
+        Bytes value = withValue ? value(key) : write.value();
         if (value == null) {
-            return Optional.empty();
+            return null;
         }
-        StoredValue stored = write.expiry() instanceof ExpiryChange.Keep ? stored(key) : null;
+        StoredValue stored = write.expiry() instanceof ExpiryChange.Keep ? stored(key, false) : null;
         long expiresAtMillis = write.expiry() instanceof ExpiryChange.At at
                 ? Math.max(1, at.epochMillis())
-                : ExpiryChange.timeAfter(
-                        write.expiry(), stored == null ? 0 : stored.expiresAtMillis(), attempt.wallMillis());
-        return Optional.of(
-                ApiMapping.toApiValue(new StoredValue(UnsafeBytes.array(value), write.version(), expiresAtMillis)));
+                : ExpiryChange.timeAfter(write.expiry(), stored == null ? 0 : stored.expiresAtMillis(), nowMillis(key));
+        return new StoredValue(UnsafeBytes.array(value), write.version(), expiresAtMillis);
+    }
+
+    /** Returns the time of the leader of a key's shard if a read has reported it, and otherwise this node's time. */
+    private long nowMillis(Bytes key) {
+        long leaderMillis = draft.reads.leaderMillis(key);
+        return leaderMillis != 0 ? leaderMillis : attempt.wallMillis();
+    }
+
+    @Override
+    public Optional<KeyInfo> metadata(Bytes key) {
+        use(key, 0);
+        StoredValue entry = entry(key, false);
+        if (entry == null) {
+            return Optional.empty();
+        }
+        Draft.Write write = latestWrite(key);
+        long expiresAtMillis = entry.expiresAtMillis();
+        return Optional.of(new KeyInfo(
+                entry.version(),
+                write == null || write.keepsStoredValue() ? draft.reads.valueLength(key) : entry.value().length,
+                ApiMapping.toApiValue(entry).expiresAt(),
+                expiresAtMillis == 0
+                        ? Optional.empty()
+                        : Optional.of(Duration.ofMillis(Math.max(1, expiresAtMillis - nowMillis(key))))));
+    }
+
+    @Override
+    public <K, V> List<Map.Entry<K, V>> list(KeyRange<K, V> range, int limit) {
+        checkNotEnded();
+        StoreRange<K, V> partition = StoreRange.inOnePartition(range);
+        if (limit < 0) {
+            throw ApiMapping.invalid("limit = " + limit + ": must not be negative");
+        }
+        attempt.checkNotConflicted();
+        KeyInterval keys = partition.keys();
+        if (limit == 0 || keys.isEmpty()) {
+            return List.of();
+        }
+        size.add(UnsafeBytes.wrap(keys.from()), 0);
+        List<RangePage.Item> items = overlay()
+                .list(
+                        keys,
+                        partition.isReversed(),
+                        Math.min(limit, size.rangeEntriesLeft() + 1),
+                        (rest, reverse, needed) -> attempt.readRange(rest, reverse, needed, deadlineNanos));
+        size.addRangeEntries(items.size());
+        List<Map.Entry<K, V>> entries = new ArrayList<>();
+        for (RangePage.Item item : items) {
+            Bytes key = UnsafeBytes.wrap(item.key());
+            StoredValue entry = item.value() != null ? item.value() : Objects.requireNonNull(entry(key, true));
+            entries.add(partition.decode(Map.entry(key, ApiMapping.toApiValue(entry))));
+        }
+        return Collections.unmodifiableList(entries);
+    }
+
+    private RangeOverlay overlay() {
+        RangeOverlay overlay = draft.overlay;
+        if (overlay == null) {
+            overlay = new RangeOverlay(draft.reads);
+            for (Bytes key : draft.writtenKeys()) {
+                overlay.update(key, draft.latestWrite(key));
+            }
+            writes.forEach(overlay::update);
+            draft.overlay = overlay;
+        }
+        return overlay;
     }
 
     @Override
@@ -158,10 +240,12 @@ final class DraftTransaction implements Transaction {
     @Override
     public boolean expire(Bytes key, Expiry expiry) {
         ExpiryChange change = ApiMapping.toCommand(expiry);
-        VersionedValue present = getVersioned(key).orElse(null);
+        use(key, 0);
+        StoredValue present = entry(key, false);
         if (present != null && !(change instanceof ExpiryChange.Keep)) {
             Draft.Write own = writes.get(key);
-            write(key, new Draft.Write(present.value(), change, present.version(), own == null || own.onlyExpiry()));
+            Bytes value = UnsafeBytes.wrap(present.value());
+            write(key, new Draft.Write(value, change, present.version(), own == null || own.onlyExpiry()));
         }
         return present != null;
     }
@@ -171,10 +255,22 @@ final class DraftTransaction implements Transaction {
         write(key, Draft.Write.DELETION);
     }
 
+    @Override
+    public void deleteWithTombstone(Bytes key, Bytes tombstone) {
+        ApiMapping.checkValue(tombstone);
+        use(key, tombstone.length());
+        delete(key);
+        tombstones.put(key, tombstone);
+    }
+
     private void write(Bytes key, Draft.Write write) {
         Draft.Write replaced = writes.get(key);
         use(key, write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes()));
         writes.put(key, write);
+        tombstones.remove(key);
+        if (draft.overlay != null) {
+            draft.overlay.update(key, write);
+        }
     }
 
     /** Writes a system entry, which does not count against the limits. */
@@ -194,7 +290,12 @@ final class DraftTransaction implements Transaction {
     }
 
     void discardWrites() {
+        RangeOverlay overlay = draft.overlay;
+        if (overlay != null) {
+            writes.keySet().forEach(key -> overlay.update(key, draft.latestWrite(key)));
+        }
         writes.clear();
+        tombstones.clear();
         fences.clear();
         putsByMap.clear();
     }
@@ -207,6 +308,8 @@ final class DraftTransaction implements Transaction {
     void end() {
         ended = true;
         long wallMillis = attempt.wallMillis();
+        tombstones.forEach(
+                (key, value) -> draft.add(key, new Draft.Write(value, ExpiryChange.NEVER, 0, false), wallMillis));
         writes.forEach((key, write) -> draft.add(key, write, wallMillis));
         draft.fences.addAll(fences);
     }

@@ -3,131 +3,356 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.RangePage;
+import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
-import io.elastickv.embedded.internal.command.TransactionQuery;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
+import io.elastickv.embedded.internal.command.TransactionAnswer.KeyState;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored values that an attempt has read. All of them belong to one consistent snapshot: after each read, the
- * earlier keys are checked again. Only one thread at a time may use an instance.
+ * The keys and ranges that an attempt has read. All of them had these values at one point in time, the time of the
+ * <em>snapshot</em> (ADR 0044).
+ *
+ * <p>A key that has not changed since before that time joins the snapshot with one request. Any other read moves the
+ * snapshot forward to the time of the read. The other shards must then confirm, in a second round of queries, that the
+ * earlier reads have stayed valid until after the new time.
+ *
+ * <p>Only one operation at a time may use an instance. After an operation has reported a conflict, the instance must
+ * not be used any more.
  */
 final class ReadSet {
-    /** @param version of its slot, when it was read */
-    private record Read(@Nullable StoredValue value, long version, long unchangedSince) {
-        boolean isConfirmedBy(Read later) {
-            return later.unchangedSince <= version && later.asCondition().equals(asCondition());
-        }
 
-        Precondition asCondition() {
-            return value == null
-                    ? Precondition.ABSENT
-                    : new Precondition.Unchanged(value.version(), value.expiresAtMillis());
-        }
-    }
+    static final int ALL_VALUES = Integer.MAX_VALUE;
 
-    private final Map<Bytes, Read> reads = new LinkedHashMap<>();
+    /** The number of rounds after which a snapshot that cannot be confirmed counts as a conflict. */
+    private static final int MAX_CONFIRMING_ROUNDS = 8;
+
+    private final Map<Bytes, RecordedRead.OfKey> keys = new HashMap<>();
+    private final Map<Integer, RangeReads> rangesBySlot = new LinkedHashMap<>();
+    private final NavigableMap<Integer, ShardReads> shardsByFirstSlot = new TreeMap<>();
+
+    /** Whether the snapshot has moved, and some shards have yet to confirm it. A failed read can leave this state. */
+    private boolean confirming;
 
     static boolean areInOneSlot(Collection<Bytes> keys) {
         return keys.stream().mapToInt(KeySlot::of).distinct().count() == 1;
     }
 
-    boolean contains(Bytes key) {
-        return reads.containsKey(key);
+    /**
+     * Returns whether the snapshot contains a key, because the key was read alone or as part of a range.
+     *
+     * @param withValue whether the caller needs the value, and not only the metadata
+     */
+    boolean contains(Bytes key, boolean withValue) {
+        return !confirming && hasFetched(key, withValue);
     }
 
-    /** Returns the value of a key that was read, or null if the key does not exist. */
+    private boolean hasFetched(Bytes key, boolean withValue) {
+        RecordedRead.OfKey read = keys.get(key);
+        if (read != null) {
+            return !withValue || read.isComplete();
+        }
+        RangeReads ranges = rangesOf(key);
+        return ranges != null && ranges.isFetched(UnsafeBytes.array(key));
+    }
+
+    /** Returns the entry of a key that was read, or null if the key does not exist. The value may have been omitted. */
     @Nullable
     StoredValue value(Bytes key) {
-        return Objects.requireNonNull(reads.get(key)).value;
+        RecordedRead.OfKey read = keys.get(key);
+        return read != null ? read.value : Objects.requireNonNull(rangesOf(key)).use(UnsafeBytes.array(key));
     }
 
-    /** Reads keys that were not read before. The result is false if the reads are no longer a consistent snapshot. */
-    CompletableFuture<Boolean> read(Store store, Collection<Bytes> keys) {
-        boolean oneSlot = areInOneSlot(keys);
-        if (oneSlot && reads.isEmpty() && !store.isActive(ClusterVersion.SECOND)) {
-            return readPlainly(store, keys, ReadConsistency.linearizable());
+    /** Returns the length of the value of a key that was read and exists. */
+    int valueLength(Bytes key) {
+        RecordedRead.OfKey read = keys.get(key);
+        return read != null
+                ? read.valueLength
+                : Objects.requireNonNull(value(key)).value().length;
+    }
+
+    /** Returns the time that the leader of a key's shard reported last, or 0 if that time is unknown. */
+    long leaderMillis(Bytes key) {
+        int slot = KeySlot.of(key);
+        Map.Entry<Integer, ShardReads> below = shardsByFirstSlot.floorEntry(slot);
+        return below == null || below.getValue().lastSlot() < slot
+                ? 0
+                : below.getValue().nowMillis();
+    }
+
+    /** Returns the ranges that were read in the slot of a key, or null if there are none. */
+    @Nullable
+    RangeReads rangesOf(Bytes key) {
+        return rangesBySlot.isEmpty() ? null : rangesBySlot.get(KeySlot.of(key));
+    }
+
+    /** Returns the ranges of the slot of an interval, which must lie within one partition. */
+    RangeReads rangesOf(KeyInterval interval) {
+        return rangesBySlot.computeIfAbsent(KeySlot.of(interval.from()), slot -> new RangeReads(slot, interval));
+    }
+
+    /** Returns the longest start of an interval that belongs to the snapshot. The result may be empty. */
+    KeyInterval containedHead(KeyInterval interval, boolean reverse) {
+        return confirming
+                ? interval.before(interval.from())
+                : rangesOf(interval).fetchedHead(interval, reverse);
+    }
+
+    /**
+     * Adds keys to the snapshot. The result is false if the reads are no longer a consistent snapshot.
+     *
+     * @param maxValueBytes the total size of values after which a shard may return only metadata, or
+     *     {@link #ALL_VALUES}
+     */
+    CompletableFuture<Boolean> read(Store store, Collection<Bytes> wanted, int maxValueBytes) {
+        if (shardsByFirstSlot.isEmpty() && !store.isActive(ClusterVersion.SECOND) && areInOneSlot(wanted)) {
+            return readPlainly(store, wanted, ReadConsistency.linearizable());
         }
-        long deadlineNanos = store.deadlineNanos();
-        return observe(store, keys, true).thenCompose(fresh -> {
-            Map<Bytes, Read> toCheck = new LinkedHashMap<>(reads);
-            if (!oneSlot) {
-                toCheck.putAll(fresh);
-            }
-            return observe(store.until(deadlineNanos), toCheck.keySet(), false).thenApply(again -> {
-                reads.putAll(fresh);
-                return toCheck.entrySet().stream()
-                        .allMatch(before ->
-                                before.getValue().isConfirmedBy(Objects.requireNonNull(again.get(before.getKey()))));
-            });
-        });
+        Fetch fetch = new Fetch(store, maxValueBytes, null);
+        wanted.stream()
+                .filter(key -> !keys.containsKey(key) || !hasFetched(key, maxValueBytes == ALL_VALUES))
+                .forEach(fetch.missingKeys::add);
+        return fetch.nextRound();
+    }
+
+    /**
+     * Extends the start of an interval that belongs to the snapshot. The result is false if the reads are no longer a
+     * consistent snapshot.
+     *
+     * @param needed the number of entries that the caller still needs
+     */
+    CompletableFuture<Boolean> readRange(Store store, KeyInterval interval, boolean reverse, int needed) {
+        RangeReads ranges = rangesOf(interval);
+        boolean missing = ranges.fetchedHead(interval, reverse).isEmpty();
+        RangeQuery.Page page = missing ? ranges.nextPage(interval, reverse, needed) : null;
+        Fetch fetch = new Fetch(store, ALL_VALUES, page);
+        // A plain range query waits until the third version is active, and otherwise fails with the proper message.
+        return page == null || store.isActive(ClusterVersion.THIRD)
+                ? fetch.nextRound()
+                : store.readRange(page, RangePage.class).thenCompose(active -> fetch.nextRound());
     }
 
     /** Makes the first read, for keys of one slot, from a replica that may be behind. The commit validates the read. */
-    CompletableFuture<Boolean> readUnconfirmed(Store store, Collection<Bytes> keys) {
-        return readPlainly(store, keys, ReadConsistency.local());
+    CompletableFuture<Boolean> readUnconfirmed(Store store, Collection<Bytes> wanted) {
+        return readPlainly(store, wanted, ReadConsistency.local());
     }
 
-    private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> keys, ReadConsistency consistency) {
-        List<byte[]> arrays = keys.stream().map(UnsafeBytes::array).toList();
-        return store.readKeys(KeySlot.of(arrays.get(0)), arrays, consistency).thenApply(found -> {
-            int index = 0;
-            for (Bytes key : keys) {
-                StoredValue value = found.values().get(index++);
-                long version = value == null ? 0 : value.version();
-                reads.put(key, new Read(value, version, version));
+    private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> wanted, ReadConsistency consistency) {
+        List<byte[]> arrays = wanted.stream().distinct().map(UnsafeBytes::array).toList();
+        int slot = KeySlot.of(arrays.get(0));
+        return store.readKeys(slot, arrays, consistency).thenApply(found -> {
+            ShardReads shard = shardOf(store, slot);
+            for (int i = 0; i < arrays.size(); i++) {
+                StoredValue value = found.values().get(i);
+                add(shard, new RecordedRead.OfKey(arrays.get(i), value, value == null ? 0 : value.value().length));
             }
             return true;
         });
     }
 
-    private static CompletableFuture<Map<Bytes, Read>> observe(
-            Store store, Collection<Bytes> keys, boolean withValues) {
-        List<TransactionQuery.Observe> queries = new ArrayList<>();
-        keys.stream()
-                .map(UnsafeBytes::array)
-                .collect(Collectors.groupingBy(KeySlot::of))
-                .forEach((slot, ofSlot) -> queries.add(new TransactionQuery.Observe(slot, ofSlot, withValues, false)));
-        return Futures.all(queries.stream().map(query -> store.read(query, TransactionAnswer.Observed.class)))
-                .thenApply(answers -> {
-                    Map<Bytes, Read> seen = new HashMap<>();
-                    for (int i = 0; i < queries.size(); i++) {
-                        TransactionAnswer.Observed answer = answers.get(i);
-                        Iterator<byte[]> asked = queries.get(i).keys().iterator();
-                        answer.keys()
-                                .forEach(key -> seen.put(
-                                        UnsafeBytes.wrap(asked.next()),
-                                        new Read(key.value(), answer.version(), key.unchangedSince())));
-                    }
-                    return seen;
-                });
+    private void add(ShardReads shard, RecordedRead.OfKey read) {
+        keys.put(UnsafeBytes.wrap(read.key), read);
+        shard.add(read);
     }
 
-    /** Adds the conditions that the given keys, which were read, have not changed. */
-    void requireUnchanged(Store store, Collection<Bytes> keys, SlotBatches batches) {
+    /** Returns the group of slots that contains a slot. A new group gets the free slots of the slot's shard. */
+    private ShardReads shardOf(Store store, int slot) {
+        Map.Entry<Integer, ShardReads> below = shardsByFirstSlot.floorEntry(slot);
+        int firstFree = below == null ? 0 : below.getValue().lastSlot() + 1;
+        if (below != null && slot < firstFree) {
+            return below.getValue();
+        }
+        int lastFree = Objects.requireNonNullElse(shardsByFirstSlot.higherKey(slot), KeySlot.COUNT) - 1;
+        ShardReads shard = new ShardReads(slot, slot);
+        if (store.isActive(ClusterVersion.THIRD)) {
+            for (SlotRange run : store.byOwner(firstFree, lastFree)) {
+                if (run.first() <= slot && slot <= run.last()) {
+                    shard = new ShardReads(run.first(), run.last());
+                }
+            }
+        }
+        shardsByFirstSlot.put(shard.firstSlot, shard);
+        return shard;
+    }
+
+    /** Adds the conditions that the given keys, and all ranges on which a result depends, have not changed. */
+    void requireUnchanged(Store store, Collection<Bytes> usedKeys, SlotBatches batches) {
         boolean firstVersion = !store.isActive(ClusterVersion.SECOND);
-        for (Bytes key : keys) {
-            Read read = Objects.requireNonNull(reads.get(key));
-            batches.require(
-                    UnsafeBytes.array(key),
-                    firstVersion && read.value != null
-                            ? new Precondition.VersionIs(read.value.version())
-                            : read.asCondition());
+        for (Bytes key : usedKeys) {
+            // A key that was taken from a range has no condition of its own.
+            RecordedRead.OfKey read = keys.get(key);
+            if (read != null) {
+                batches.require(
+                        read.key,
+                        firstVersion && read.value != null
+                                ? new Precondition.VersionIs(read.value.version())
+                                : RecordedRead.OfKey.conditionFor(read.value));
+            }
+        }
+        for (RangeReads ranges : rangesBySlot.values()) {
+            ranges.usedRequirements().forEach(required -> batches.require(required.key(), required.condition()));
+        }
+    }
+
+    /** One read, which sends rounds of parallel queries until the snapshot is complete and confirmed. */
+    private final class Fetch {
+        final Set<Bytes> missingKeys = new LinkedHashSet<>();
+
+        private final Store store;
+        private final long deadlineNanos;
+        private final int maxValueBytes;
+        private final Map<Integer, Long> valueBytesBySlot = new HashMap<>();
+        private RangeQuery.@Nullable Page missingPage;
+        private int confirmingRounds;
+
+        Fetch(Store store, int maxValueBytes, RangeQuery.@Nullable Page missingPage) {
+            this.store = store;
+            this.deadlineNanos = store.deadlineNanos();
+            this.maxValueBytes = maxValueBytes;
+            this.missingPage = missingPage;
+        }
+
+        CompletableFuture<Boolean> nextRound() {
+            boolean third = missingPage != null || store.isActive(ClusterVersion.THIRD);
+            boolean reading = missingPage != null || !missingKeys.isEmpty();
+            List<ShardReads.Request> requests = new ArrayList<>();
+            (reading ? keysByShard() : unconfirmedShards())
+                    .forEach((shard, wanted) -> requests.add(
+                            third
+                                    ? shard.request(wanted, maxValueBytes, missingPage, confirming)
+                                    : shard.requestWithoutJournal(wanted)));
+            if (requests.isEmpty()) {
+                confirming = false;
+                return CompletableFuture.completedFuture(true);
+            } else if (!reading && ++confirmingRounds > MAX_CONFIRMING_ROUNDS) {
+                return CompletableFuture.completedFuture(false);
+            }
+            Store inTime = store.until(deadlineNanos);
+            return Futures.all(requests.stream()
+                            .map(request -> third
+                                    ? inTime.read(request.query(), TransactionAnswer.class)
+                                    : SlotObservations.send(inTime, request.query())))
+                    .thenCompose(answers ->
+                            accept(requests, answers) ? continueRounds() : CompletableFuture.completedFuture(false));
+        }
+
+        private CompletableFuture<Boolean> continueRounds() {
+            if (valueBytesBySlot.values().stream().anyMatch(bytes -> bytes > CommandLimits.MAX_ANSWER_BYTES)) {
+                throw ApiMapping.invalid("the values in one slot are larger than " + CommandLimits.MAX_ANSWER_BYTES
+                        + " bytes in total; request fewer keys at a time");
+            }
+            return nextRound();
+        }
+
+        private Map<ShardReads, List<byte[]>> keysByShard() {
+            Map<ShardReads, List<byte[]>> byShard = new LinkedHashMap<>();
+            if (missingPage != null) {
+                byShard.put(shardOf(store, missingPage.slot()), List.of());
+            }
+            for (Bytes key : missingKeys) {
+                byShard.computeIfAbsent(shardOf(store, KeySlot.of(key)), shard -> new ArrayList<>())
+                        .add(UnsafeBytes.array(key));
+            }
+            return byShard;
+        }
+
+        private Map<ShardReads, List<byte[]>> unconfirmedShards() {
+            Map<ShardReads, List<byte[]>> unconfirmed = new LinkedHashMap<>();
+            if (confirming) {
+                shardsByFirstSlot.values().stream()
+                        .filter(shard -> !shard.isConfirmed())
+                        .forEach(shard -> unconfirmed.put(shard, List.of()));
+            }
+            return unconfirmed;
+        }
+
+        /** Processes the answers of a round, and returns false after a conflict. */
+        private boolean accept(List<ShardReads.Request> requests, List<TransactionAnswer> answers) {
+            shardsByFirstSlot.values().forEach(ShardReads::beginRound);
+            // These shards have returned something that is known to be valid only at the time of their answers.
+            Set<ShardReads> newer = new LinkedHashSet<>();
+            for (int i = 0; i < requests.size(); i++) {
+                ShardReads.Request request = requests.get(i);
+                if (answers.get(i) instanceof TransactionAnswer.Divided divided) {
+                    ShardReads upper = request.shard().splitAfter(divided.lastSlot());
+                    shardsByFirstSlot.put(upper.firstSlot, upper);
+                    continue;
+                }
+                Found found = (Found) answers.get(i);
+                Verdict earlierReads = request.shard().update(request, found);
+                Verdict newReads = addNewReads(request, found);
+                if (earlierReads == Verdict.CHANGED || newReads == Verdict.CHANGED) {
+                    confirming = true;
+                    return false;
+                }
+                if (earlierReads == Verdict.EQUAL || newReads == Verdict.EQUAL) {
+                    newer.add(request.shard());
+                }
+            }
+            if (!newer.isEmpty()) {
+                confirming = true;
+                for (ShardReads shard : shardsByFirstSlot.values()) {
+                    shard.moveSnapshot(newer.contains(shard), newer.size() == 1 && newer.contains(shard));
+                }
+            }
+            return true;
+        }
+
+        /** Returns {@code UNCHANGED} if everything that was added had the same state at the time of the snapshot. */
+        private Verdict addNewReads(ShardReads.Request request, Found found) {
+            ShardReads shard = request.shard();
+            boolean old = true;
+            for (int i = 0; i < found.keys().size(); i++) {
+                byte[] key = request.query().keys().get(i);
+                KeyState state = found.keys().get(i);
+                StoredValue value = state.value();
+                RecordedRead.OfKey withoutValue = keys.get(UnsafeBytes.wrap(key));
+                if (withoutValue == null) {
+                    add(shard, new RecordedRead.OfKey(key, value, state.valueLength()));
+                    old &= shard.precedesSnapshot(state.unchangedSince());
+                } else if (RecordedRead.OfKey.conditionFor(value)
+                        .equals(RecordedRead.OfKey.conditionFor(withoutValue.value))) {
+                    withoutValue.value = value;
+                } else {
+                    return Verdict.CHANGED;
+                }
+                missingKeys.remove(UnsafeBytes.wrap(key));
+                valueBytesBySlot.merge(KeySlot.of(key), value == null ? 0L : value.value().length, Long::sum);
+            }
+            RangeQuery.Page query = request.query().page();
+            RangePage page = found.page();
+            if (query != null && page != null) {
+                RangeReads ranges = Objects.requireNonNull(rangesBySlot.get(query.slot()));
+                ranges.add(query, page);
+                shard.add(ranges);
+                missingPage = null;
+                old = false;
+            }
+            return old ? Verdict.UNCHANGED : Verdict.EQUAL;
         }
     }
 }

@@ -1,0 +1,196 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.Precondition.RangeUnchanged;
+import io.elastickv.embedded.internal.command.RangePage;
+import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ranges that a transaction has read in one slot. The class distinguishes the keys that were <em>fetched</em> from
+ * the keys that were <em>used</em> for a result. The commit validates only the used keys. The other keys were read
+ * ahead, and are discarded without a conflict if they change.
+ */
+final class RangeReads implements RecordedRead {
+
+    /**
+     * Each page is this many times as long as the previous one, so that taking entries one by one needs few requests.
+     */
+    private static final int READ_AHEAD_GROWTH = 4;
+
+    private static final int MAX_READ_AHEAD = 256;
+
+    final int slot;
+
+    /** A key of the slot, which selects the slot in a requirement. */
+    private final byte[] slotKey;
+
+    private final NavigableMap<byte[], StoredValue> entries = new TreeMap<>(KeyInterval.order(false));
+
+    /** The fetched entries, except for some that the draft has overwritten. */
+    private final NavigableMap<byte[], StoredValue> visible = new TreeMap<>(KeyInterval.order(false));
+
+    private final KeyIntervals used = new KeyIntervals();
+    private KeyIntervals fetched = new KeyIntervals();
+
+    /**
+     * The part of the latest page that the caller is waiting for. It is never discarded, so every read makes progress.
+     */
+    private @Nullable KeyInterval awaited;
+
+    private int neededEntries;
+    private int readAhead;
+
+    /** The result of {@link #requirements}, or null if the fetched keys have changed since it was computed. */
+    private @Nullable List<Command.Requirement> requirements;
+
+    private long expiresAtMillis;
+
+    /** Creates an instance for the slot of an interval, which must lie within one partition. */
+    RangeReads(int slot, KeyInterval first) {
+        this.slot = slot;
+        this.slotKey = slotKey(first);
+    }
+
+    /** Returns a valid key in the slot of an interval, which must lie within one partition. */
+    static byte[] slotKey(KeyInterval keys) {
+        return Arrays.copyOf(keys.from(), ReservedKeys.hashTagEnd(keys.from()));
+    }
+
+    /** Returns the longest start of {@code keys} that has been fetched. The result may be empty. */
+    KeyInterval fetchedHead(KeyInterval keys, boolean reverse) {
+        return fetched.containedHead(keys, reverse);
+    }
+
+    boolean isFetched(byte[] key) {
+        return fetched.contains(key);
+    }
+
+    /**
+     * Returns the stored entries of a fetched interval, in the order in which they are read. The caller removes an
+     * entry that the draft has overwritten, so that later reads need not skip the entry again.
+     */
+    Iterator<Map.Entry<byte[], StoredValue>> visibleEntries(KeyInterval keys, boolean reverse) {
+        return KeyIntervals.slice(visible, keys, reverse).entrySet().iterator();
+    }
+
+    /** Makes a stored entry visible again after the write that replaced it was discarded. */
+    void restore(byte[] key) {
+        StoredValue value = entries.get(key);
+        if (value != null) {
+            visible.put(key, value);
+        }
+    }
+
+    /** Records that a result depends on a fetched interval. */
+    void use(KeyInterval keys) {
+        used.add(keys);
+        awaited = null;
+    }
+
+    /** Records that a result depends on a fetched key, and returns the key's value or null. */
+    @Nullable
+    StoredValue use(byte[] key) {
+        used.add(KeyInterval.ALL.atLeast(key).atMost(key));
+        return entries.get(key);
+    }
+
+    /** Returns the query for the start of {@code keys}, which must not have been fetched. */
+    RangeQuery.Page nextPage(KeyInterval keys, boolean reverse, int needed) {
+        neededEntries = Math.min(needed, RangeQuery.Page.MAX_ENTRIES);
+        int limit = Math.max(neededEntries, readAhead);
+        readAhead = Math.min(MAX_READ_AHEAD, READ_AHEAD_GROWTH * limit);
+        return new RangeQuery.Page(slot, KeyRanges.bounds(fetched.missingHead(keys, reverse)), reverse, limit);
+    }
+
+    /** Adds the answer to the query that {@link #nextPage} has returned last. */
+    void add(RangeQuery.Page query, RangePage page) {
+        List<RangePage.Item> items = page.items();
+        KeyInterval covered = KeyRanges.accessible(query.keys());
+        byte[] lastKey =
+                items.size() == query.limit() ? items.get(items.size() - 1).key() : page.resumeKey();
+        if (lastKey != null) {
+            covered = KeyIntervals.through(covered, lastKey, query.reverse());
+        }
+        fetched.add(covered);
+        awaited = items.size() < neededEntries
+                ? covered
+                : KeyIntervals.through(covered, items.get(neededEntries - 1).key(), query.reverse());
+        for (RangePage.Item item : items) {
+            StoredValue value = Objects.requireNonNull(item.value());
+            entries.put(item.key(), value);
+            visible.put(item.key(), value);
+            noteExpiry(value);
+        }
+        requirements = null;
+    }
+
+    private void noteExpiry(StoredValue value) {
+        if (value.expiresAtMillis() != 0 && (expiresAtMillis == 0 || value.expiresAtMillis() < expiresAtMillis)) {
+            expiresAtMillis = value.expiresAtMillis();
+        }
+    }
+
+    @Override
+    public long expiresAtMillis() {
+        return expiresAtMillis;
+    }
+
+    @Override
+    public boolean discardUnused() {
+        KeyIntervals kept = new KeyIntervals();
+        used.intervals().forEach(kept::add);
+        if (awaited != null) {
+            kept.add(awaited);
+        }
+        if (kept.hasSameKeys(fetched)) {
+            return false;
+        }
+        fetched = kept;
+        entries.keySet().removeIf(key -> !kept.contains(key));
+        visible.keySet().removeIf(key -> !kept.contains(key));
+        expiresAtMillis = 0;
+        entries.values().forEach(this::noteExpiry);
+        requirements = null;
+        return true;
+    }
+
+    @Override
+    public List<Command.Requirement> requirements() {
+        if (requirements == null) {
+            requirements = requirementsFor(fetched);
+        }
+        return requirements;
+    }
+
+    /** Returns the requirements that a commit must validate. */
+    List<Command.Requirement> usedRequirements() {
+        return requirementsFor(used);
+    }
+
+    private List<Command.Requirement> requirementsFor(KeyIntervals keys) {
+        List<Command.Requirement> all = new ArrayList<>();
+        for (KeyInterval interval : keys.intervals()) {
+            RangeUnchanged condition = RangeUnchanged.empty(KeyRanges.bounds(interval));
+            for (Map.Entry<byte[], StoredValue> entry :
+                    KeyIntervals.slice(entries, interval, false).entrySet()) {
+                StoredValue value = entry.getValue();
+                condition = condition.with(entry.getKey(), value.version(), value.expiresAtMillis());
+            }
+            all.add(new Command.Requirement(slotKey, condition));
+        }
+        return all;
+    }
+}

@@ -1,0 +1,252 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import static io.elastickv.embedded.internal.command.TransactionQuery.Read.NO_VERSION;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.RangeQuery;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
+import io.elastickv.embedded.internal.command.TransactionQuery;
+import io.elastickv.embedded.internal.command.TransactionQuery.Check;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads of a transaction in consecutive slots that belong to one shard, and what is known about their validity.
+ *
+ * <p>Each answer of the shard lists the keys that have changed since the previous answer. A read that is not on the
+ * list is still valid. A read that may be on the list becomes <em>doubtful</em>, and a later query checks that read
+ * alone.
+ */
+final class ShardReads {
+
+    /** Up to this number of reads, checking all of them is cheaper than asking for a list of changes. */
+    private static final int FEW_READS = 8;
+
+    /**
+     * A query, together with the reads that it checks.
+     *
+     * @param checked the read of each check, in the order of the checks
+     */
+    record Request(ShardReads shard, TransactionQuery.Read query, List<RecordedRead> checked) {}
+
+    final int firstSlot;
+    private int lastSlot;
+
+    /** The reads by fingerprint. The ranges of a slot have the fingerprint of the whole slot. */
+    private final NavigableMap<Integer, List<RecordedRead>> reads = new TreeMap<>();
+
+    /** The doubtful reads, each with the last version at which the read is known to have been valid. */
+    private final Map<RecordedRead, Long> doubtful = new LinkedHashMap<>();
+
+    /** The version of the latest answer. All reads that are not doubtful were valid at this version. */
+    private long version = NO_VERSION;
+
+    /** The value of {@link #version} before the current round of queries. */
+    private long versionBeforeRound = NO_VERSION;
+
+    /** A version that the shard had reached at or before the time of the snapshot. */
+    private long versionBeforeSnapshot = NO_VERSION;
+
+    /** A version that the shard had at or after the time of the snapshot, or the maximum if none is known yet. */
+    private long versionAfterSnapshot = Long.MAX_VALUE;
+
+    /** The time of the shard's leader in the latest answer, or 0 if it is unknown. */
+    private long nowMillis;
+
+    /** No read expires before this time. */
+    private long expiresAtMillis = Long.MAX_VALUE;
+
+    ShardReads(int firstSlot, int lastSlot) {
+        this.firstSlot = firstSlot;
+        this.lastSlot = lastSlot;
+    }
+
+    int lastSlot() {
+        return lastSlot;
+    }
+
+    long nowMillis() {
+        return nowMillis;
+    }
+
+    private static int fingerprint(RecordedRead read) {
+        return read instanceof RecordedRead.OfKey one
+                ? Found.fingerprint(KeySlot.of(one.key), one.key)
+                : Found.wholeSlot(((RangeReads) read).slot);
+    }
+
+    private Stream<RecordedRead> all() {
+        return reads.values().stream().flatMap(List::stream);
+    }
+
+    /** Adds a read that the latest answer contained, or registers the page that the answer has added to a read. */
+    void add(RecordedRead read) {
+        List<RecordedRead> same = reads.computeIfAbsent(fingerprint(read), absent -> new ArrayList<>(1));
+        if (!same.contains(read)) {
+            same.add(read);
+        }
+        noteExpiry(read);
+    }
+
+    private void noteExpiry(RecordedRead read) {
+        if (read.expiresAtMillis() != 0) {
+            expiresAtMillis = Math.min(expiresAtMillis, read.expiresAtMillis());
+        }
+    }
+
+    /** Returns whether a key that has not changed after the given version had the same state in the snapshot. */
+    boolean precedesSnapshot(long changeVersion) {
+        return changeVersion <= versionBeforeSnapshot;
+    }
+
+    /** Returns whether all reads are known to have been valid at the time of the snapshot. */
+    boolean isConfirmed() {
+        return reads.isEmpty()
+                || (version >= versionAfterSnapshot
+                        && doubtful.values().stream().allMatch(since -> since >= versionAfterSnapshot));
+    }
+
+    void beginRound() {
+        versionBeforeRound = version;
+    }
+
+    /**
+     * Moves the snapshot to a time in the round that has just ended.
+     *
+     * @param answeredBefore whether the shard's answer in this round precedes the new time or coincides with it
+     * @param answeredAt whether the new time is the time of the shard's answer
+     */
+    void moveSnapshot(boolean answeredBefore, boolean answeredAt) {
+        versionBeforeSnapshot = answeredBefore ? version : versionBeforeRound;
+        versionAfterSnapshot = answeredAt ? version : Long.MAX_VALUE;
+    }
+
+    /**
+     * Returns the next query for a cluster in which the third version is active.
+     *
+     * @param confirming whether the snapshot has moved, so that the query must check all doubtful reads; otherwise the
+     *     query checks them only if that is cheap, in case the query itself moves the snapshot
+     */
+    Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
+        boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;
+        return request(keys, maxValueBytes, page, doubtAll, doubtAll || confirming || doubtful.size() <= FEW_READS);
+    }
+
+    /** Returns the next query for the second cluster version, which either reads keys or checks all earlier reads. */
+    Request requestWithoutJournal(List<byte[]> keys) {
+        return request(keys, Integer.MAX_VALUE, null, true, keys.isEmpty());
+    }
+
+    private Request request(
+            List<byte[]> keys,
+            int maxValueBytes,
+            RangeQuery.@Nullable Page page,
+            boolean doubtAll,
+            boolean withChecks) {
+        if (doubtAll) {
+            all().forEach(read -> doubtful.putIfAbsent(read, version));
+        }
+        List<Check> checks = new ArrayList<>();
+        List<RecordedRead> checked = new ArrayList<>();
+        if (withChecks) {
+            doubtful.forEach((read, since) -> read.requirements().forEach(requirement -> {
+                checks.add(new Check(requirement, since));
+                checked.add(read);
+            }));
+        }
+        long changesAfter = doubtAll ? NO_VERSION : version;
+        return new Request(
+                this,
+                new TransactionQuery.Read(firstSlot, lastSlot, keys, maxValueBytes, page, checks, changesAfter, 0),
+                checked);
+    }
+
+    /**
+     * Updates the validity of the earlier reads from an answer.
+     *
+     * @return {@code CHANGED} for a conflict, and {@code EQUAL} if a read is known to be valid only at the time of the
+     *     answer
+     */
+    Verdict update(Request request, Found answer) {
+        List<Integer> changes = answer.changes();
+        (changes == null ? all() : changes.stream().flatMap(this::affectedBy))
+                .forEach(read -> doubtful.putIfAbsent(read, version));
+        version = answer.version();
+        nowMillis = answer.nowMillis();
+        versionAfterSnapshot = Math.min(versionAfterSnapshot, version);
+
+        Map<RecordedRead, Verdict> verdicts = new LinkedHashMap<>();
+        Iterator<RecordedRead> checked = request.checked().iterator();
+        answer.verdicts().forEach(verdict -> verdicts.merge(checked.next(), verdict, ShardReads::worse));
+        Verdict result = Verdict.UNCHANGED;
+        for (Map.Entry<RecordedRead, Verdict> verdict : verdicts.entrySet()) {
+            if (verdict.getValue() != Verdict.CHANGED) {
+                doubtful.remove(verdict.getKey());
+                result = worse(result, verdict.getValue());
+            } else if (!verdict.getKey().discardUnused()) {
+                return Verdict.CHANGED;
+            }
+        }
+        return hasExpired() ? Verdict.CHANGED : result;
+    }
+
+    private static Verdict worse(Verdict one, Verdict other) {
+        return one.compareTo(other) >= 0 ? one : other;
+    }
+
+    private Stream<RecordedRead> affectedBy(int change) {
+        int slot = Found.slotOf(change);
+        Collection<List<RecordedRead>> affected = change == Found.wholeSlot(slot)
+                ? reads.subMap(change, true, Found.wholeSlot(slot) + (Found.wholeSlot(1) - 1), true)
+                        .values()
+                : List.of(reads.getOrDefault(change, List.of()), reads.getOrDefault(Found.wholeSlot(slot), List.of()));
+        return affected.stream().flatMap(List::stream);
+    }
+
+    /** An expiry is not a write, so the list of changes does not reveal it. */
+    private boolean hasExpired() {
+        if (nowMillis >= expiresAtMillis) {
+            expiresAtMillis = Long.MAX_VALUE;
+            all().forEach(read -> {
+                if (read.expiresAtMillis() != 0 && read.expiresAtMillis() <= nowMillis) {
+                    read.discardUnused();
+                }
+                noteExpiry(read);
+            });
+        }
+        return nowMillis >= expiresAtMillis;
+    }
+
+    /**
+     * Moves the slots after {@code slot} to a new instance, because another shard owns them now. The versions remain
+     * meaningful, because the versions of a slot keep growing when the slot changes its shard.
+     */
+    ShardReads splitAfter(int slot) {
+        ShardReads upper = new ShardReads(slot + 1, lastSlot);
+        upper.version = version;
+        upper.nowMillis = nowMillis;
+        upper.versionBeforeRound = versionBeforeRound;
+        upper.versionBeforeSnapshot = versionBeforeSnapshot;
+        upper.versionAfterSnapshot = versionAfterSnapshot;
+        Map<Integer, List<RecordedRead>> moved = reads.tailMap(Found.wholeSlot(slot + 1));
+        moved.values().stream().flatMap(List::stream).forEach(read -> {
+            upper.add(read);
+            Long since = doubtful.remove(read);
+            if (since != null) {
+                upper.doubtful.put(read, since);
+            }
+        });
+        moved.clear();
+        lastSlot = slot;
+        return upper;
+    }
+}

@@ -1,0 +1,51 @@
+package io.elastickv.embedded.internal.client.txn;
+
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.TransactionAnswer;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
+import io.elastickv.embedded.internal.command.TransactionAnswer.KeyState;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Observed;
+import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
+import io.elastickv.embedded.internal.command.TransactionQuery;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/** Runs the reads of a transaction with the query of the second cluster version, which covers only one slot. */
+final class SlotObservations {
+
+    private SlotObservations() {}
+
+    /** Runs a query that either reads or checks keys of one slot. */
+    static CompletableFuture<TransactionAnswer> send(Store store, TransactionQuery.Read query) {
+        boolean reading = !query.keys().isEmpty();
+        List<byte[]> keys = reading
+                ? query.keys()
+                : query.checks().stream().map(check -> check.read().key()).toList();
+        return store.read(new TransactionQuery.Observe(query.slot(), keys, reading, false), Observed.class)
+                .thenApply(answer -> reading ? asValues(answer) : asVerdicts(query.checks(), answer));
+    }
+
+    /** The answer does not reveal when a key expired or got another expiry, so no key counts as unchanged. */
+    private static Found asValues(Observed answer) {
+        List<KeyState> values = answer.keys().stream()
+                .map(Observed.Seen::value)
+                .map(value -> new KeyState(value, value == null ? 0 : value.value().length, Long.MAX_VALUE))
+                .toList();
+        return new Found(answer.version(), 0, values, null, List.of(), null);
+    }
+
+    private static Found asVerdicts(List<TransactionQuery.Check> checks, Observed answer) {
+        List<Verdict> verdicts = IntStream.range(0, checks.size())
+                .mapToObj(i -> verdict(checks.get(i), answer.keys().get(i)))
+                .toList();
+        return new Found(answer.version(), 0, List.of(), null, verdicts, null);
+    }
+
+    private static Verdict verdict(TransactionQuery.Check check, Observed.Seen seen) {
+        if (!RecordedRead.OfKey.conditionFor(seen.value()).equals(check.read().condition())) {
+            return Verdict.CHANGED;
+        }
+        return seen.unchangedSince() <= check.since() ? Verdict.UNCHANGED : Verdict.EQUAL;
+    }
+}
