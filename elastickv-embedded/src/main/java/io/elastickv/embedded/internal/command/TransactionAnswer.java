@@ -70,7 +70,7 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         UNCHANGED,
         /** The key or range is as it was read, but may have been different in the meantime. */
         EQUAL,
-        /** The key or range is not as it was read. */
+        /** The key or range is not as it was read, or the key is known to have been different in the meantime. */
         CHANGED
     }
 

@@ -29,6 +29,9 @@ final class AbsentKeys {
 
         long since;
 
+        /** The version at which exactly this key was last removed, or 0 if no such removal is known. */
+        long removedAt;
+
         Followed(int slot, byte[] key, long since) {
             this.slot = slot;
             this.key = key.length <= MAX_KEPT_KEY_BYTES ? key : null;
@@ -66,6 +69,7 @@ final class AbsentKeys {
         Followed known = followed.isEmpty() ? null : followed.get(hash);
         if (known != null) {
             known.since = version;
+            known.removedAt = Arrays.equals(known.key, key) ? version : known.removedAt;
         }
     }
 
@@ -93,6 +97,12 @@ final class AbsentKeys {
             followed.remove(followed.keySet().iterator().next());
         }
         return known.since;
+    }
+
+    /** Returns whether it is certain that a key was removed after a version. */
+    boolean wasRemovedAfter(int slot, byte[] key, long version) {
+        Followed known = followed.get(hash(slot, key));
+        return known != null && known.removedAt > version && Arrays.equals(known.key, key);
     }
 
     private long estimate(int slot, byte[] key) {

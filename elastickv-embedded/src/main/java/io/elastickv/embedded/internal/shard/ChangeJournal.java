@@ -119,6 +119,11 @@ final class ChangeJournal {
         return absentKeys.absentSince(slot, key);
     }
 
+    /** Returns whether it is certain that a key was removed after a version. */
+    boolean wasRemovedAfter(int slot, byte[] key, long version) {
+        return absentKeys.wasRemovedAfter(slot, key, version);
+    }
+
     /** Records the changed keys of a slot from now on, because a transaction has read a range of the slot. */
     void followRanges(int slot, long presentVersion) {
         rangeChanges.follow(slot, presentVersion);

@@ -153,11 +153,14 @@ final class TransactionQueries {
         Precondition present = found.exists()
                 ? new Precondition.Unchanged(found.version(), found.expiresAtMillis())
                 : Precondition.ABSENT;
-        if (!present.equals(check.read().condition())) {
+        int slot = KeySlot.of(key);
+        boolean cameAndWent = !found.exists()
+                && check.since() != TransactionQuery.Read.NO_VERSION
+                && journal.wasRemovedAfter(slot, key, check.since());
+        if (cameAndWent || !present.equals(check.read().condition())) {
             verdicts.add(Verdict.CHANGED);
             return null;
         }
-        int slot = KeySlot.of(key);
         EntryInfo evenExpired = state.store.describe(slot, key);
         long since = evenExpired == null ? journal.absentSince(slot, key) : evenExpired.version();
         verdicts.add(since <= check.since() ? Verdict.UNCHANGED : Verdict.EQUAL);

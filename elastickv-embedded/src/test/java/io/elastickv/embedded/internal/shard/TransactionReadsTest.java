@@ -144,9 +144,11 @@ final class TransactionReadsTest {
         }
         assertThat(verdict("{a}0", Precondition.ABSENT, version)).isEqualTo(Verdict.UNCHANGED);
         createAndDelete("{a}", 1);
-        assertThat(verdict("{a}0", Precondition.ABSENT, version)).isEqualTo(Verdict.EQUAL);
-        shard.put("{a}0", "v");
         assertThat(verdict("{a}0", Precondition.ABSENT, version)).isEqualTo(Verdict.CHANGED);
+        shard.apply(new Command.Clear());
+        assertThat(verdict("{a}0", Precondition.ABSENT, version))
+                .as("with a new journal")
+                .isEqualTo(Verdict.EQUAL);
     }
 
     @Test
