@@ -57,6 +57,13 @@ final class WatchHistoryIT {
                 .sum();
     }
 
+    private static long historyBytes(LocalCluster cluster) {
+        return cluster.running().stream()
+                .flatMap(node -> ((EmbeddedNode) node).hosts().values().stream())
+                .mapToLong(host -> host.stateMachine().system().feeds.usage().bytes())
+                .sum();
+    }
+
     @Test
     void historyFitsTheSmallestNodeAndIsDroppedBeforeWritesAreRejected() {
         try (LocalCluster cluster = LocalCluster.builder()
@@ -132,11 +139,11 @@ final class WatchHistoryIT {
             LongStream.range(0, 100).forEach(key -> map.put(key, Bytes.utf8("secret")));
             WatchCursor after = map.watch().now();
             assertThat(firstEvent(map.watch().from(before))).isEqualTo(Change.Kind.PUT);
-            long withHistory = storedEntries(cluster);
+            assertThat(historyBytes(cluster)).isPositive();
 
             cluster.advanceClocks(Duration.ofSeconds(40));
 
-            await().atMost(PATIENCE).until(() -> storedEntries(cluster) <= withHistory - 3 * 95);
+            await().atMost(PATIENCE).until(() -> historyBytes(cluster) == 0);
             await().atMost(PATIENCE).until(() -> firstEvent(map.watch().from(before)) == Change.Kind.RESET);
             map.remove(0L);
             assertThat(firstEvent(map.watch().from(after))).isEqualTo(Change.Kind.DELETE);
@@ -155,7 +162,7 @@ final class WatchHistoryIT {
             map.watch().now();
             LongStream.range(0, 100).forEach(key -> map.put(key, Bytes.utf8("secret")));
             map.clear();
-            assertThat(storedEntries(cluster)).isGreaterThan(200);
+            assertThat(historyBytes(cluster)).isGreaterThan(200 * 256);
 
             // A running node distrusts a large jump of its clock, so the time passes while the node is stopped.
             cluster.stop(0);
@@ -163,7 +170,7 @@ final class WatchHistoryIT {
             cluster.restart(0).awaitReady(PATIENCE);
             assertThat(cluster.store(0).size()).isZero();
 
-            await().atMost(PATIENCE).until(() -> storedEntries(cluster) < 10);
+            await().atMost(PATIENCE).until(() -> storedEntries(cluster) < 10 && historyBytes(cluster) == 0);
         }
     }
 

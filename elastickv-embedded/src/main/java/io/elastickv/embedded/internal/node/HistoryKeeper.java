@@ -109,7 +109,7 @@ final class HistoryKeeper {
         }
         long historyBytes = nodes.stream()
                 .flatMap(List::stream)
-                .mapToLong(shard -> shard.usage.bytes())
+                .mapToLong(shard -> shard.usage.storedBytes())
                 .sum();
         HistoryBudget budget =
                 new HistoryBudget(memory.historyCapacityBytes(), memory.headroomBytes() + historyBytes, nodes.size());

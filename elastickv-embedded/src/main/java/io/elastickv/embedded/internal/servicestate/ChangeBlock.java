@@ -27,6 +27,7 @@ import java.util.UUID;
  * @param highestSlot the highest slot of any change
  * @param firstMillis the log time of the first change
  * @param bytes the sum of {@link RecordedChange#bytes} over all changes
+ * @param count the number of changes
  */
 record ChangeBlock(
         byte[] key,
@@ -35,10 +36,8 @@ record ChangeBlock(
         int lowestSlot,
         int highestSlot,
         long firstMillis,
-        int bytes) {
-
-    /** The smallest size of an encoded change and its time. */
-    private static final int MIN_CHANGE_BYTES = 6;
+        int bytes,
+        int count) {
 
     /** Returns the block that is stored under a key. */
     static ChangeBlock ofKey(byte[] key) {
@@ -48,10 +47,10 @@ record ChangeBlock(
         long millis = name.getLong();
         int bytes = RecordedChange.OVERHEAD_BYTES + name.getInt();
         if (!name.hasRemaining()) {
-            return new ChangeBlock(key, first, first, first.slot(), first.slot(), millis, bytes);
+            return new ChangeBlock(key, first, first, first.slot(), first.slot(), millis, bytes, 1);
         }
         ChangePosition last = new ChangePosition(name.getLong(), name.getLong());
-        return new ChangeBlock(key, first, last, name.getShort(), name.getShort(), millis, bytes);
+        return new ChangeBlock(key, first, last, name.getShort(), name.getShort(), millis, bytes, name.getShort());
     }
 
     /** Returns the ID of the watch that the block with the given key belongs to. */
@@ -73,7 +72,7 @@ record ChangeBlock(
             out.putLong(first.millis()).putInt(bytes - RecordedChange.OVERHEAD_BYTES);
             if (changes.size() > 1) {
                 out.putLong(last.version()).putLong(last.ordinal());
-                out.putShort(slots.getMin()).putShort(slots.getMax());
+                out.putShort(slots.getMin()).putShort(slots.getMax()).putShort(changes.size());
             }
         });
         byte[] key = ReservedKeys.system(ReservedKeys.CHANGE, slots.getMax(), name);
@@ -82,18 +81,21 @@ record ChangeBlock(
         } else {
             entries.put(
                     key,
-                    out -> out.putVarint(changes.size())
-                            .putEach(
-                                    changes,
-                                    one -> out.putZigzag(one.millis() - first.millis())
-                                            .put(one.change())),
+                    out -> out.putEach(
+                            changes,
+                            one -> out.putZigzag(one.millis() - first.millis()).put(one.change())),
                     0);
         }
         return ofKey(key);
     }
 
     boolean hasOneChange() {
-        return first.equals(last);
+        return count == 1;
+    }
+
+    /** Returns the approximate memory that the entry uses in the store. */
+    int storedBytes() {
+        return bytes - (count - 1) * RecordedChange.OVERHEAD_BYTES;
     }
 
     /** Reads the changes from the store. */
@@ -103,7 +105,7 @@ record ChangeBlock(
         }
         return entries.get(
                 key,
-                in -> in.getList(in.getCount(MIN_CHANGE_BYTES), () -> {
+                in -> in.getList(count, () -> {
                     long millis = firstMillis + in.getZigzag();
                     return new RecordedChange(KeyChange.read(in), millis);
                 }));

@@ -40,6 +40,7 @@ final class ChangeLog {
 
     private int bufferBytes;
     private long bytes;
+    private long storedBytes;
 
     ChangeLog(SystemEntries entries, UUID watch) {
         this.entries = entries;
@@ -54,6 +55,11 @@ final class ChangeLog {
     /** Returns the sum of {@link RecordedChange#bytes} over all changes. */
     long bytes() {
         return bytes;
+    }
+
+    /** Returns the approximate memory that the blocks use in the store. */
+    long storedBytes() {
+        return storedBytes;
     }
 
     boolean isEmpty() {
@@ -81,6 +87,7 @@ final class ChangeLog {
     void add(ChangeBlock block) {
         flush();
         blocks.put(block.first(), block);
+        storedBytes += block.storedBytes();
         bytes += block.bytes();
     }
 
@@ -96,6 +103,7 @@ final class ChangeLog {
     private void store(List<RecordedChange> changes) {
         ChangeBlock block = ChangeBlock.write(entries, watch, changes);
         blocks.put(block.first(), block);
+        storedBytes += block.storedBytes();
     }
 
     /** Returns the position of the newest change. The log must not be empty. */
@@ -153,6 +161,7 @@ final class ChangeLog {
             bufferBytes = 0;
         } else if (unpacked.isEmpty()) {
             ChangeBlock block = blocks.pollFirstEntry().getValue();
+            storedBytes -= block.storedBytes();
             unpacked.addAll(block.read(entries));
             entries.remove(block.key());
         }
@@ -163,6 +172,7 @@ final class ChangeLog {
     /** Removes a block from this log, but not from the store. */
     private ChangeBlock detach(ChangeBlock block) {
         blocks.remove(block.first());
+        storedBytes -= block.storedBytes();
         bytes -= block.bytes();
         return block;
     }

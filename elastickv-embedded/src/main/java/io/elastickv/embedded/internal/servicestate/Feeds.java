@@ -40,11 +40,13 @@ public final class Feeds {
      * The size and the age of the history after the last command. The two times may be too early, but never too late,
      * and are {@link Long#MAX_VALUE} if nothing can expire.
      *
+     * @param bytes the amount that counts toward the size limit
+     * @param storedBytes the memory that dropping all changes would free in the store; at most {@code bytes}
      * @param oldestMillis the log time of the oldest change
      * @param nextExpiryMillis the log time at which the first watch registration expires
      */
-    public record Usage(long bytes, long oldestMillis, long nextExpiryMillis) {
-        static final Usage UNWATCHED = new Usage(0, Long.MAX_VALUE, Long.MAX_VALUE);
+    public record Usage(long bytes, long storedBytes, long oldestMillis, long nextExpiryMillis) {
+        static final Usage UNWATCHED = new Usage(0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
 
         /** Returns whether the shard has a watch registration. */
         public boolean isWatched() {
@@ -84,6 +86,7 @@ public final class Feeds {
     private int ordinal;
     private final HistoryLimits limits;
     private long bytes;
+    private long storedBytes;
     private long nextExpiryMillis = Long.MAX_VALUE;
     private long oldestMillis = Long.MAX_VALUE;
     private volatile Usage usage = Usage.UNWATCHED;
@@ -155,13 +158,17 @@ public final class Feeds {
 
     private void recount() {
         bytes = feeds.values().stream().mapToLong(Feed::bytes).sum();
+        storedBytes = histories().stream().mapToLong(History::storedBytes).sum();
         oldestMillis = histories().stream().mapToLong(History::oldestMillis).reduce(Long.MAX_VALUE, Math::min);
         publishUsage();
     }
 
     private void publishUsage() {
-        if (usage.bytes != bytes || usage.oldestMillis != oldestMillis || usage.nextExpiryMillis != nextExpiryMillis) {
-            usage = new Usage(bytes, oldestMillis, nextExpiryMillis);
+        if (usage.bytes != bytes
+                || usage.storedBytes != storedBytes
+                || usage.oldestMillis != oldestMillis
+                || usage.nextExpiryMillis != nextExpiryMillis) {
+            usage = new Usage(bytes, storedBytes, oldestMillis, nextExpiryMillis);
         }
     }
 
@@ -215,6 +222,7 @@ public final class Feeds {
     public void joinHistories() {
         feeds.values().forEach(Feed::joinHistories);
         limits.removeMerged();
+        recount();
     }
 
     /** Returns whether the shard has no watch registration. */
@@ -269,8 +277,7 @@ public final class Feeds {
 
     /** Resets one watch, because the current command changes too many of the watched keys to record each change. */
     void restart(History history) {
-        bytes -= history.bytes();
-        history.restartAt(ChangePosition.after(entries.version()));
+        update(history, () -> history.restartAt(ChangePosition.after(entries.version())));
         waiters.wake(history.watch);
     }
 
@@ -286,9 +293,7 @@ public final class Feeds {
             pending.sort(Comparator.comparing(Pending::order));
         }
         for (Pending one : pending) {
-            bytes -= one.history.bytes();
             append(one.history, one.change);
-            bytes += one.history.bytes();
             oldestMillis = Math.min(oldestMillis, entries.now());
             waiters.wake(one.history.watch);
         }
@@ -305,18 +310,28 @@ public final class Feeds {
     }
 
     private void append(History history, KeyChange change) {
-        history.append(change);
+        update(history, () -> history.append(change));
         if (history.hasBufferedChanges() && buffering.add(history) && buffering.size() > MAX_BUFFERING_HISTORIES) {
             History eldest = buffering.iterator().next();
-            eldest.flush();
+            update(eldest, eldest::flush);
             buffering.remove(eldest);
         }
     }
 
+    /** Runs an action that modifies a history, and adjusts the total sizes. */
+    private void update(History history, Runnable action) {
+        bytes -= history.bytes();
+        storedBytes -= history.storedBytes();
+        action.run();
+        bytes += history.bytes();
+        storedBytes += history.storedBytes();
+    }
+
     /** Stores the changes that are only on the heap. Must be called outside a batch of the store. */
     void flush() {
-        buffering.forEach(History::flush);
+        buffering.forEach(history -> update(history, history::flush));
         buffering.clear();
+        publishUsage();
     }
 
     /** Drops changes from the largest feeds, so that a busy watch cannot displace the history of a quiet watch. */
@@ -330,6 +345,7 @@ public final class Feeds {
             feed.trimTo((maxBytes - bytes) / (bySize.size() - i));
             bytes += feed.bytes();
         }
+        storedBytes = histories().stream().mapToLong(History::storedBytes).sum();
     }
 
     private void expire() {

@@ -74,6 +74,11 @@ final class History {
         return changes.bytes();
     }
 
+    /** Returns the approximate memory that the changes use in the store. */
+    long storedBytes() {
+        return changes.storedBytes();
+    }
+
     /** Keeps the slots below {@code slot}, and returns a history for the other slots. Saves both histories. */
     History divideBefore(int slot) {
         History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);

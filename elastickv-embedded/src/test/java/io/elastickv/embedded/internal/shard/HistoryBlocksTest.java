@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.shard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
@@ -24,6 +25,7 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.FaultyFiles;
+import io.elastickv.embedded.internal.servicestate.Feeds;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
@@ -102,6 +104,10 @@ final class HistoryBlocksTest {
             IntStream.range(0, 2_000).forEach(i -> shard.put(KEYS.get(0), new byte[100], ExpiryChange.NEVER));
 
             assertThat(shard.machine.size()).isLessThan(30);
+            Feeds.Usage usage = shard.machine.system().feeds.usage();
+            assertThat(usage.storedBytes())
+                    .isCloseTo(shard.machine.store().dataBytes(), withinPercentage(5))
+                    .isLessThan(usage.bytes() / 2);
         }
     }
 
@@ -141,8 +147,8 @@ final class HistoryBlocksTest {
         assertThat(storedAfterTwoPuts(new BlockWatchCommand(0, ALL)))
                 .containsExactly(
                         registration + "01",
-                        firstPosition + "00000000000003ea" + "0000011e" + secondPosition + "003a003a" + "=01" + "02"
-                                + "00" + firstChange + "02" + secondChange);
+                        firstPosition + "00000000000003ea" + "0000011e" + secondPosition + "003a003a0002" + "=01" + "00"
+                                + firstChange + "02" + secondChange);
     }
 
     /** Returns the name (without the watch ID) and the value of each entry that belongs to a watch. */
@@ -274,9 +280,13 @@ final class HistoryBlocksTest {
             try (StateCapture capture = machine.beginCapture()) {
                 manifest = directory.write(capture, 1, CheckpointFixture.CONFIGURATION);
             }
+            long storedBytes = machine.system().feeds.usage().storedBytes();
             machine.close();
             machine = emptyMachine();
             machine.install(machine.load(directory, manifest), Runnable::run);
+            assertThat(machine.system().feeds.usage().storedBytes())
+                    .as("recounted bytes")
+                    .isEqualTo(storedBytes);
         }
     }
 }
