@@ -18,7 +18,6 @@ public final class ServiceState {
 
     public final SystemEntries entries;
     public final Waiters waiters = new Waiters();
-    public final RangeReservations reservations = new RangeReservations();
     public final Feeds feeds;
     public final Intents intents;
     public final Decisions decisions;
