@@ -1,10 +1,23 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import java.util.concurrent.TimeUnit;
+
 /**
- * Decides whether the coordinator of a transaction has abandoned the transaction. The state is local to a replica. Only
- * {@link #resolutionEnded} may be called outside the apply thread.
+ * Decides whether the coordinator of a transaction has abandoned the transaction (ADR 0043). The state is local to a
+ * replica. Only {@link #probeEnded} and {@link #workEnded} may be called outside the apply thread.
+ *
+ * <p>In an overloaded shard, heartbeats can wait in the log for seconds. Before a transaction is aborted, the leader
+ * therefore sends a probe through the log. When the probe has been applied, so have all earlier heartbeats, and the
+ * duration of the probe indicates how late further heartbeats may be.
  */
 public final class Liveness {
+    /** The next step for the leader. After a probe or a resolution, the leader must report the end of that work. */
+    public enum Action {
+        WAIT,
+        PROBE,
+        RESOLVE
+    }
+
     /**
      * The minimum time for which this replica must have observed the silence as the leader. Heartbeats do not arrive
      * during an election and are forgotten in a split, so a live coordinator needs time to send another heartbeat.
@@ -14,58 +27,89 @@ public final class Liveness {
     /** The most that the time between two checks counts for. A leader that was paused has not observed anything. */
     private static final long MAX_STEP_MILLIS = 300;
 
-    private final long silenceMillis;
+    /** The silence after which the probe is sent. The next check then falls at about two seconds. */
+    private static final long PROBE_AFTER_MILLIS = 1_750;
+
+    /** After a probe, the leader waits this many times the duration of the probe for a delayed heartbeat. */
+    private static final int PROBE_DURATIONS = 4;
+
+    private static final long NO_PROBE = -1;
+
+    private final boolean committed;
     private long heardMillis;
     private boolean observing;
     private long observedMillis;
     private long checkedNanos;
-    private volatile boolean resolving;
+    private boolean probeStarted;
+    private long probeStartNanos;
+    private volatile long probeNanos = NO_PROBE;
+    private volatile boolean working;
 
-    private Liveness(long silenceMillis, long heardMillis) {
-        this.silenceMillis = silenceMillis;
+    private Liveness(boolean committed, long heardMillis) {
+        this.committed = committed;
         this.heardMillis = heardMillis;
     }
 
-    /** Tracks a transaction that has intents, which is abandoned after two seconds of silence. */
+    /** Tracks a transaction that has intents, which is abandoned after about two seconds of silence. */
     static Liveness ofIntents(long preparedMillis) {
-        return new Liveness(2_000, preparedMillis);
+        return new Liveness(false, preparedMillis);
     }
 
     /**
-     * Tracks a committed transaction. The shorter limit lets the primary slot's leader finish the intents before the
-     * leaders of the other shards begin the same work.
+     * Tracks a committed transaction. Finishing it early does no harm, so the primary slot's leader needs no probe and
+     * acts before the leaders of the other shards begin the same work.
      */
     static Liveness ofCommit(long committedMillis) {
-        return new Liveness(1_000, committedMillis);
+        return new Liveness(true, committedMillis);
     }
 
     void heardAt(long logMillis) {
         heardMillis = Math.max(heardMillis, logMillis);
         observing = false;
+        probeStarted = false;
     }
 
     /**
-     * Returns whether the transaction is abandoned and is not being resolved already. The leader calls this method
-     * periodically.
+     * Returns the next step. The leader calls this method periodically.
      *
      * @param nowMillis the leader's wall clock, which may be behind the log time
      * @param nowNanos the leader's monotonic clock
+     * @param mayStart whether the leader can start more work; if not, the result is {@link Action#WAIT}
      */
-    public boolean needsResolution(long nowMillis, long nowNanos) {
-        observedMillis =
-                observing ? observedMillis + Math.min(MAX_STEP_MILLIS, (nowNanos - checkedNanos) / 1_000_000) : 0;
+    public Action check(long nowMillis, long nowNanos, boolean mayStart) {
+        long stepMillis = Math.min(MAX_STEP_MILLIS, TimeUnit.NANOSECONDS.toMillis(nowNanos - checkedNanos));
+        observedMillis = observing ? observedMillis + stepMillis : 0;
         observing = true;
         checkedNanos = nowNanos;
-        return !resolving
-                && observedMillis >= MIN_OBSERVED_MILLIS
-                && Math.max(observedMillis, nowMillis - heardMillis) >= silenceMillis;
+        if (working || !mayStart || observedMillis < MIN_OBSERVED_MILLIS) {
+            return Action.WAIT;
+        }
+        Action action = committed ? Action.RESOLVE : checkUndecided(nowMillis, nowNanos);
+        working = action != Action.WAIT;
+        return action;
     }
 
-    public void resolutionStarted() {
-        resolving = true;
+    private Action checkUndecided(long nowMillis, long nowNanos) {
+        if (Math.max(observedMillis, nowMillis - heardMillis) < PROBE_AFTER_MILLIS) {
+            return Action.WAIT;
+        }
+        if (!probeStarted || probeNanos == NO_PROBE) {
+            probeStarted = true;
+            probeStartNanos = nowNanos;
+            probeNanos = NO_PROBE;
+            return Action.PROBE;
+        }
+        return nowNanos - probeStartNanos >= (1 + PROBE_DURATIONS) * probeNanos ? Action.RESOLVE : Action.WAIT;
     }
 
-    public void resolutionEnded() {
-        resolving = false;
+    /** Records that the probe has been applied, and how long that took. */
+    public void probeEnded(long durationNanos) {
+        probeNanos = durationNanos;
+        working = false;
+    }
+
+    /** Records that a resolution has ended or that a probe has failed. Unfinished work is started again. */
+    public void workEnded() {
+        working = false;
     }
 }

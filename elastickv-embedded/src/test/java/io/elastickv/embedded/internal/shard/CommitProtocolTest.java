@@ -1,5 +1,8 @@
 package io.elastickv.embedded.internal.shard;
 
+import static io.elastickv.embedded.internal.servicestate.Liveness.Action.PROBE;
+import static io.elastickv.embedded.internal.servicestate.Liveness.Action.RESOLVE;
+import static io.elastickv.embedded.internal.servicestate.Liveness.Action.WAIT;
 import static io.elastickv.embedded.internal.shard.ShardFixture.b;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -230,38 +233,52 @@ final class CommitProtocolTest {
     }
 
     @Test
-    void aTransactionIsAbandonedAfterTwoSecondsWithoutAHeartbeat() {
+    void aTransactionIsResolvedAfterTwoSecondsWithoutAHeartbeat() {
         prepare(1, write(HIGH));
         for (int i = 0; i < 10; i++) {
-            assertThat(passesUntilAbandoned(4)).isEqualTo(-1);
-            shard.apply(new TransactionCommand.Heartbeat(0, List.of(id(1)), List.of()));
+            assertThat(passes(6)).containsOnly(WAIT);
+            heartbeat();
         }
-        assertThat(passesUntilAbandoned(100)).isEqualTo(8);
-
-        liveness().resolutionStarted();
-        assertThat(passesUntilAbandoned(100)).isEqualTo(-1);
-        liveness().resolutionEnded();
-        assertThat(passesUntilAbandoned(100)).isOne();
+        assertThat(passes(7)).containsOnlyOnce(PROBE).endsWith(PROBE);
+        liveness().probeEnded(1_000_000);
+        assertThat(passes(100)).containsOnlyOnce(RESOLVE).startsWith(RESOLVE);
+        liveness().workEnded();
+        assertThat(passes(1)).containsExactly(RESOLVE);
     }
 
     @Test
     void aLeaderThatIsNewOrWasPausedWaitsForAnotherHeartbeat() {
         prepare(1, write(HIGH));
         shard.nowMillis += 10_000;
-        assertThat(passesUntilAbandoned(1)).isEqualTo(-1);
+        assertThat(passes(1)).containsExactly(WAIT);
         shard.nowMillis += 10_000;
-        assertThat(passesUntilAbandoned(100)).isEqualTo(4);
+        assertThat(passes(4)).containsExactly(WAIT, WAIT, WAIT, PROBE);
     }
 
-    /** Checks the only prepared transaction as the resolver does. Returns -1 if no pass finds it abandoned. */
-    private int passesUntilAbandoned(int maxPasses) {
-        for (int pass = 1; pass <= maxPasses; pass++) {
+    @Test
+    void heartbeatsThatAreDelayedInAnOverloadedShardKeepATransactionAlive() {
+        prepare(1, write(HIGH));
+        assertThat(passes(20)).containsOnlyOnce(PROBE).doesNotContain(RESOLVE);
+        heartbeat();
+        liveness().probeEnded(1_000_000);
+
+        assertThat(passes(11)).containsOnlyOnce(PROBE).doesNotContain(RESOLVE);
+        liveness().probeEnded(1_000_000_000);
+        assertThat(passes(16)).containsOnlyOnce(RESOLVE).endsWith(RESOLVE);
+    }
+
+    private void heartbeat() {
+        shard.apply(new TransactionCommand.Heartbeat(0, List.of(id(1)), List.of()));
+    }
+
+    /** Checks the only prepared transaction every 250 ms, as the resolver does. */
+    private List<Liveness.Action> passes(int count) {
+        List<Liveness.Action> actions = new ArrayList<>();
+        for (int pass = 0; pass < count; pass++) {
             shard.nowMillis += 250;
-            if (liveness().needsResolution(shard.nowMillis, shard.nowMillis * 1_000_000)) {
-                return pass;
-            }
+            actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, true));
         }
-        return -1;
+        return actions;
     }
 
     private Liveness liveness() {

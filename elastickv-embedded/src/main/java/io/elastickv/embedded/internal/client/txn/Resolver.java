@@ -3,10 +3,12 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.CommitRecord;
 import io.elastickv.embedded.internal.servicestate.Decisions;
 import io.elastickv.embedded.internal.servicestate.Liveness;
+import io.elastickv.embedded.internal.servicestate.Liveness.Action;
 import io.elastickv.embedded.internal.servicestate.PreparedTransactions;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import java.util.ArrayList;
@@ -44,23 +46,42 @@ public final class Resolver {
     public void pass(ServiceState shard, long nowMillis) {
         long nowNanos = store.nanoTime();
         List<Task> tasks = new ArrayList<>();
+        List<PreparedTransactions.Prepared> suspects = new ArrayList<>();
         for (PreparedTransactions.Prepared prepared : shard.intents.transactions.all()) {
-            if (prepared.liveness.needsResolution(nowMillis, nowNanos) && tasks.size() < MAX_PER_PASS) {
+            Action action = prepared.liveness.check(nowMillis, nowNanos, tasks.size() < MAX_PER_PASS);
+            if (action == Action.PROBE) {
+                suspects.add(prepared);
+            } else if (action == Action.RESOLVE) {
                 List<Integer> slots = prepared.slots();
                 tasks.add(new Task(prepared.liveness, () -> resolve(prepared.id(), slots)));
             }
         }
         for (Decisions.Unfinished unfinished : shard.decisions.unfinished()) {
-            if (unfinished.liveness().needsResolution(nowMillis, nowNanos) && tasks.size() < MAX_PER_PASS) {
+            if (unfinished.liveness().check(nowMillis, nowNanos, tasks.size() < MAX_PER_PASS) == Action.RESOLVE) {
                 tasks.add(new Task(unfinished.liveness(), () -> finish(unfinished.commit())));
             }
         }
+        if (!suspects.isEmpty()) {
+            probe(suspects, nowNanos);
+        }
         for (Task task : tasks) {
-            task.liveness.resolutionStarted();
             Futures.ignore(
-                    task.work.get().whenComplete((result, failure) -> task.liveness.resolutionEnded()),
+                    task.work.get().whenComplete((result, failure) -> task.liveness.workEnded()),
                     "resolving an abandoned transaction");
         }
+    }
+
+    /** Sends an empty heartbeat through the shard's log. In cluster version 2 there are no heartbeats to wait for. */
+    private void probe(List<PreparedTransactions.Prepared> suspects, long startNanos) {
+        CompletableFuture<?> applied = store.isActive(ClusterVersion.THIRD)
+                ? Participants.send(
+                        store,
+                        new TransactionCommand.Heartbeat(suspects.get(0).slots().get(0), List.of(), List.of()))
+                : CompletableFuture.completedFuture(true);
+        Futures.consume(
+                applied,
+                result -> suspects.forEach(suspect -> suspect.liveness.probeEnded(store.nanoTime() - startNanos)),
+                failure -> suspects.forEach(suspect -> suspect.liveness.workEnded()));
     }
 
     private CompletableFuture<?> resolve(TransactionId id, List<Integer> slots) {
