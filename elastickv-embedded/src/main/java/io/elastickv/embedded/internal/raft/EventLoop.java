@@ -252,8 +252,7 @@ public final class EventLoop implements Executor, AutoCloseable {
                 if (stopped && mailbox.isEmpty()) {
                     break;
                 }
-                Alarm first = alarms.peek();
-                park(first != null && first.nanos - nextTickNanos < 0 ? first.nanos : nextTickNanos);
+                park(nextAlarmNanos(nextTickNanos));
             }
         } finally {
             runGuarded(surroundings::close);
@@ -274,6 +273,12 @@ public final class EventLoop implements Executor, AutoCloseable {
             report("an iteration failed", e);
             return false;
         }
+    }
+
+    /** Returns the time of the first call that {@link #tickAt} has scheduled, but at most {@code latestNanos}. */
+    long nextAlarmNanos(long latestNanos) {
+        Alarm first = alarms.peek();
+        return first != null && first.nanos - latestNanos < 0 ? first.nanos : latestNanos;
     }
 
     /** Runs one iteration, and returns whether more work may be pending. */

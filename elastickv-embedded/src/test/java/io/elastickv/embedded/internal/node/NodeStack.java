@@ -164,6 +164,9 @@ public final class NodeStack {
         /** Called when a replica stops participating in its group. */
         void closed(int shard);
 
+        /** Called when a local replica starts to serve requests, or with null when it stops. */
+        void serves(int shard, @Nullable ShardEndpoint endpoint);
+
         /** Receives ownership claims. */
         void claims(List<Claim> claims);
 
@@ -260,12 +263,12 @@ public final class NodeStack {
                         new RunningReplicas.Serving() {
                             @Override
                             public void localAdded(int shard, ShardEndpoint endpoint) {
-                                // Clients may send requests to any node. A node without a replica reports that it has
-                                // none.
+                                host.serves(shard, endpoint);
                             }
 
                             @Override
                             public void localGone(int shard) {
+                                host.serves(shard, null);
                                 leaders.remove(shard);
                             }
                         },

@@ -24,6 +24,7 @@ import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.KnownOwners;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SplitHost;
@@ -244,14 +245,22 @@ final class ElasticHost implements NodeStack.Host {
             @Override
             public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
                 simulation.noteSplit(split.newShard());
+                noteOwnershipChange(child);
                 real.split(parent, split, child);
             }
 
             @Override
             public void ownerChanged(ShardStateMachine shard) {
+                noteOwnershipChange(shard);
                 real.ownerChanged(shard);
             }
         });
+    }
+
+    private void noteOwnershipChange(ShardStateMachine shard) {
+        if (simulation.services != null) {
+            simulation.services.ownershipChanged(shard);
+        }
     }
 
     @Override
@@ -275,6 +284,14 @@ final class ElasticHost implements NodeStack.Host {
     @Override
     public void claims(List<Claim> claims) {
         owners.learn(claims);
+        if (process.client != null) {
+            process.client.routing.router.learn(claims);
+        }
+    }
+
+    @Override
+    public void serves(int shard, @Nullable ShardEndpoint endpoint) {
+        process.serves(shard, endpoint);
     }
 
     // ---- requests to the catalog

@@ -2,10 +2,6 @@ package io.elastickv.embedded.internal.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Arrays;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +22,7 @@ class ElasticSimulationTest {
     void theClusterIsSafeAndLiveWhileShardsSplitMergeAndMove() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
-            replay(only);
+            Seeds.replay(scenario(only));
             return;
         }
         check("elastic", Seeds.run(FIRST, Long.getLong("sim.elastic.seeds", 60), 1, true));
@@ -56,24 +52,6 @@ class ElasticSimulationTest {
 
     private static Scenario scenario(long seed) {
         return new Scenario(seed, Mutation.NONE, true);
-    }
-
-    private static void replay(long seed) {
-        AssertionError failure = Seeds.run(scenario(seed), chosenFaults(), new RunStatistics());
-        if (failure != null) {
-            throw failure;
-        }
-        System.out.println("seed " + seed + " passes all checks: " + scenario(seed));
-    }
-
-    private static @Nullable Set<Integer> chosenFaults() {
-        String chosen = System.getProperty("sim.faults");
-        return chosen == null
-                ? null
-                : Arrays.stream(chosen.split(","))
-                        .filter(number -> !number.isEmpty())
-                        .map(Integer::valueOf)
-                        .collect(Collectors.toSet());
     }
 
     private static void check(String what, RunStatistics figures) {

@@ -58,6 +58,15 @@ record Fault(int number, Kind kind, long atNanos, int node, boolean hitsLeader, 
         boolean needsOperator() {
             return this == BIT_FLIP || this == WIPE || this == MOVE;
         }
+
+        /** Returns whether the fault makes storage fail, which looks like any other crash to the services. */
+        boolean isStorageError() {
+            return this == WRITE_ERROR
+                    || this == READ_ERROR
+                    || this == FULL_DISK
+                    || this == BIT_FLIP
+                    || this == APPLY_FAILS;
+        }
     }
 
     static Fault draw(int number, Kind kind, long atNanos, int nodes, long scaleNanos, SplittableRandom random) {

@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +38,13 @@ final class FaultInjector {
         simulation.note(fault.seed());
         SplittableRandom random = new SplittableRandom(fault.seed());
         Node node = victim(fault, random);
+        if (simulation.services != null) {
+            simulation.services.trace(() -> "fault " + fault + " hits " + node.name);
+        }
         Node other = simulation.nodes.get(fault.other());
         long lasts = fault.lastsNanos();
         switch (fault.kind()) {
-            case KILL -> {
-                suspect(node, false, random);
-                node.kill();
-                restartAfter(random.nextInt(3) == 0 ? 1 + lasts / 1000 : lasts / 4, node);
-            }
+            case KILL -> stop(node, lasts, random);
             case POWER_CUT -> {
                 if (simulation.scenario.memory && !mayLose(node)) {
                     return;
@@ -152,6 +152,21 @@ final class FaultInjector {
         }
     }
 
+    /** Kills the process. If the process has services, it sometimes closes them first. */
+    private void stop(Node node, long lasts, SplittableRandom random) {
+        SimProcess process = node.process();
+        Runnable kill = () -> {
+            suspect(node, false, random);
+            node.kill();
+            restartAfter(random.nextInt(3) == 0 ? 1 + lasts / 1000 : lasts / 4, node);
+        };
+        if (process == null || process.client == null || process.client.closing || random.nextInt(4) > 0) {
+            kill.run();
+        } else {
+            Objects.requireNonNull(simulation.services).closeServices(process.client, kill);
+        }
+    }
+
     private Node victim(Fault fault, SplittableRandom random) {
         if (fault.hitsLeader()) {
             Node leader = leader(simulation.anyGroup(random));
@@ -172,6 +187,10 @@ final class FaultInjector {
     }
 
     private void jump(Node node, SplittableRandom random) {
+        if (simulation.scenario.services) {
+            node.wallOffsetMillis = random.nextLong(-500, 500);
+            return;
+        }
         long[] reach = {10, 1_000, 60_000, 3_600_000};
         long most = reach[random.nextInt(reach.length)];
         if (simulation.scenario.elastic) {

@@ -113,6 +113,11 @@ class Mutation {
         return false;
     }
 
+    /** Returns the workloads that expose a bug in a service, or an empty set to let the seed choose. */
+    Set<ServicePlan.Kind> workloads() {
+        return Set.of();
+    }
+
     /** Returns the object through which a process receives the child shard of a split. */
     SplitHost splitHost(ElasticHost host, SplitHost real) {
         return real;

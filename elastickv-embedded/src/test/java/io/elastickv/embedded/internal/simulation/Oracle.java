@@ -49,6 +49,13 @@ final class Oracle {
         }
     }
 
+    /** Records an exception that correct code never throws. */
+    void failed(String what, Throwable cause) {
+        Violation found = new Violation("no unexpected exception", what + ": " + cause);
+        found.initCause(cause);
+        violated(found);
+    }
+
     void violated(Violation found) {
         if (violation == null) {
             violation = found;

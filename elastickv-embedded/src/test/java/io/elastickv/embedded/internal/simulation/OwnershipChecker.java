@@ -83,7 +83,8 @@ final class OwnershipChecker {
             return delete.key();
         } else if (command instanceof Command.Increment increment) {
             return increment.key();
-        } else if (command instanceof Command.AtomicBatch batch) {
+        } else if (command instanceof Command.AtomicBatch batch
+                && !batch.steps().isEmpty()) {
             return key((Command) batch.steps().get(0));
         }
         return null;

@@ -143,6 +143,10 @@ final class Placement implements EventSink {
     @Override
     public void began(CatalogOperation operation) {
         process.simulation.note(operation.id());
+        ServiceRun services = process.simulation.services;
+        if (services != null) {
+            services.burst();
+        }
     }
 
     @Override

@@ -69,7 +69,7 @@ final class Replica implements StateMachine, GroupListener {
         Scenario scenario = simulation.scenario;
         Mutation mutation = simulation.mutation;
         SlotRanges owned = mutation.checksSlots()
-                ? SlotRanges.of(Keys.firstSlot(groupId), Keys.lastSlot(groupId))
+                ? scenario.slotsOf(groupId)
                 : SlotRanges.of(0, Keys.lastSlot(Keys.MAX_GROUPS - 1));
         store = new MemoryStore(StorageEngine.HEAP, STORAGE, owned.first(), owned.last(), KeySlot::of);
         machine = new ShardStateMachine(groupId, 1, owned, store, scenario.sessionLimits);
@@ -279,11 +279,19 @@ final class Replica implements StateMachine, GroupListener {
             simulation.served.applied(groupId, machine.ownership(), payload, (CommandResult) result);
             simulation.partitions.coverage.applied(this, payload, (CommandResult) result);
         }
+        if (first && simulation.services != null) {
+            simulation.services.applied(this, index, payload, result);
+        }
         simulation.note(digest);
         return result;
     }
 
     private long stateDigest() {
+        if (simulation.scenario.services) {
+            // The number of entries may differ, because each replica divides the history of a watch into its own
+            // blocks.
+            return Oracle.mix(machine.rememberedBytes(), Leftovers.digest(machine));
+        }
         long digest = Oracle.mix(machine.size(), machine.rememberedBytes());
         if (groupId == Catalog.GROUP) {
             return digest;
@@ -294,6 +302,7 @@ final class Replica implements StateMachine, GroupListener {
             digest = Oracle.mix(digest, owned.slots().ranges().hashCode());
             digest = Oracle.mix(digest, Objects.hashCode(owned.given()));
         }
+
         for (Keys.Key key : simulation.scenario.elastic ? Keys.EVERYWHERE : Keys.of(groupId)) {
             QueryResult result = machine.queryLocal(new Query.Get(key.bytes()), Long.MIN_VALUE);
             if (result instanceof QueryResult.Value value && value.value() != null) {
@@ -329,6 +338,12 @@ final class Replica implements StateMachine, GroupListener {
     public void leaderChanged(int ofGroup, long term, @Nullable String leader) {
         if (process.node.name.equals(leader)) {
             simulation.oracle.leads(groupId, member, term, core);
+            if (simulation.services != null) {
+                simulation.services.elected(this);
+            }
+        }
+        if (process.client != null) {
+            process.client.routing.leaderChanged(groupId, term, leader);
         }
         if (process.elastic != null) {
             process.elastic.stack.leads(groupId, term, leader);

@@ -33,6 +33,8 @@ final class RunStatistics {
     private long requests;
     private final Map<String, Integer> ended = new TreeMap<>();
     private final Map<RangeCoverage.Situation, Long> ranges = new EnumMap<>(RangeCoverage.Situation.class);
+    private final Map<ServiceSituation, Long> situations = new EnumMap<>(ServiceSituation.class);
+    private long serviceCalls;
     private final long beganNanos = System.nanoTime();
 
     synchronized void add(Simulation simulation) {
@@ -60,6 +62,34 @@ final class RunStatistics {
         simulation.ended.forEach((kind, count) -> ended.merge(kind, count, Integer::sum));
         simulation.partitions.coverage.counts.forEach((situation, count) -> ranges.merge(situation, count, Long::sum));
         undecided += simulation.histories.undecided;
+        if (simulation.services != null) {
+            serviceCalls += simulation.services.successfulCalls;
+            simulation.services.situations.keySet().forEach(situation -> situations.merge(situation, 1L, Long::sum));
+        }
+    }
+
+    synchronized long serviceCalls() {
+        return serviceCalls;
+    }
+
+    /** Returns the number of seeds that reached the situation. */
+    synchronized long reached(ServiceSituation situation) {
+        return situations.getOrDefault(situation, 0L);
+    }
+
+    /** Describes a run of the services. */
+    synchronized String ofServices() {
+        return String.format(
+                "%,d seeds in %.1f s, %,.0f simulated seconds, %,d successful calls, %,d events, %,d elections, %s;"
+                        + " seeds that reached each situation: %s",
+                seeds,
+                (System.nanoTime() - beganNanos) / (double) SECOND,
+                simulatedSeconds,
+                serviceCalls,
+                events,
+                elections,
+                ended,
+                situations);
     }
 
     synchronized long seeds() {

@@ -4,12 +4,14 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.raft.core.LeaseTimes;
 import io.elastickv.embedded.internal.raft.core.RaftConfig;
 import io.elastickv.embedded.internal.shard.SessionLimits;
+import io.elastickv.embedded.internal.shard.SlotRanges;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -50,6 +52,9 @@ final class Scenario {
     /** Whether shards split, merge and move. */
     final boolean elastic;
 
+    /** Whether the nodes call the services through the production client layer, in place of the simulated clients. */
+    final boolean services;
+
     /** Whether each client has an additional lane for the {@link PartitionWorkload}. */
     final boolean partitions;
 
@@ -82,8 +87,24 @@ final class Scenario {
     }
 
     Scenario(long seed, Mutation mutation, boolean elastic) {
+        this(seed, mutation, elastic, false);
+    }
+
+    /** Returns a scenario for the services. Splits and merges are expensive, so only one seed in eight has them. */
+    static Scenario withServices(long seed, Mutation mutation) {
+        return new Scenario(
+                seed, mutation, mutation == Mutation.NONE ? seed % 8 == 0 : mutation.needsElasticity(), true);
+    }
+
+    /** Returns an equal scenario without a mutation. A scenario can be run only once. */
+    Scenario again() {
+        return new Scenario(seed, Mutation.NONE, elastic, services);
+    }
+
+    private Scenario(long seed, Mutation mutation, boolean elastic, boolean services) {
         this.elastic = elastic;
-        partitions = elastic && (mutation == Mutation.NONE || mutation.needsPartitions());
+        this.services = services;
+        partitions = elastic && !services && (mutation == Mutation.NONE || mutation.needsPartitions());
         Set<Fault.Kind> only = mutation.faults();
         this.seed = seed;
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L);
@@ -93,14 +114,14 @@ final class Scenario {
         nodes = sizes[random.nextInt(sizes.length)];
         groups = (elastic ? 1 : 2) + random.nextInt(Keys.MAX_GROUPS - 1);
         replicas = nodes > 3 && (elastic || random.nextInt(3) > 0) ? 3 : nodes;
-        clients = 2 + random.nextInt(3);
+        clients = services ? 0 : 2 + random.nextInt(3);
         lanesPerClient = 1 + random.nextInt(3);
         thinkNanos = (random.nextInt(4) == 0 ? 40 : 250) * MILLI;
         electionNanos = (random.nextInt(4) == 0 ? 300 : 1_000) * MILLI;
-        faultyNanos = (thinkNanos < 100 * MILLI ? 12 : 25) * electionNanos;
+        faultyNanos = services ? 5 * SECOND + 4 * electionNanos : (thinkNanos < 100 * MILLI ? 12 : 25) * electionNanos;
         shortWrites = random.nextInt(4) == 0;
         segmentBytes = (16 << random.nextInt(3)) << 10;
-        sessionLimits = random.nextInt(4) == 0
+        sessionLimits = random.nextInt(4) == 0 && !services
                 ? new SessionLimits(2 + random.nextInt(4), 2_000 + random.nextInt(4_000), 8, 200)
                 : SessionLimits.FIRST;
         checkpoints = new CheckpointPolicy(
@@ -117,7 +138,7 @@ final class Scenario {
         tuning = random.split();
         faults = drawFaults(only, random);
         SplittableRandom more = new SplittableRandom(seed * 0x2545F4914F6CDD1DL);
-        adminRequestNanos = (100 + more.nextInt(1_500)) * MILLI;
+        adminRequestNanos = (100 + more.nextInt(services ? 800 : 1_500)) * MILLI;
         long grace = 2_000L + more.nextInt(20_000);
         driverSettings = new DriverSettings(
                 PlanSettings.DEFAULT.withGraceMillis(grace), 500, 8_000, 20_000, 3_000, 3_000, 2_000, 4);
@@ -140,12 +161,15 @@ final class Scenario {
     private List<Fault> drawFaults(Set<Fault.Kind> only, SplittableRandom random) {
         List<Fault.Kind> kinds = new ArrayList<>(only);
         for (Fault.Kind kind : Fault.Kind.values()) {
-            if (random.nextBoolean() && only.isEmpty() && !(elastic && kind.needsOperator())) {
+            if (random.nextBoolean()
+                    && only.isEmpty()
+                    && !(elastic && kind.needsOperator())
+                    && !(services && kind.isStorageError())) {
                 kinds.add(kind);
             }
         }
         List<Fault> drawn = new ArrayList<>();
-        int count = kinds.isEmpty() ? 0 : 2 + random.nextInt(random.nextInt(3) == 0 ? 60 : 24);
+        int count = kinds.isEmpty() ? 0 : 2 + random.nextInt((random.nextInt(3) == 0 ? 60 : 24) / (services ? 2 : 1));
         boolean bursts = random.nextBoolean();
         long at = 0;
         for (int i = 0; i < count; i++) {
@@ -157,6 +181,13 @@ final class Scenario {
             drawn.add(Fault.draw(i, kind, at, nodes, longOutages ? 4 * electionNanos : electionNanos, random));
         }
         return drawn;
+    }
+
+    /** Returns the slots of a fixed shard. The services can use any slot, so their shards divide all slots. */
+    SlotRanges slotsOf(int group) {
+        return services
+                ? SlotRanges.of(group * KeySlot.COUNT / groups, (group + 1) * KeySlot.COUNT / groups - 1)
+                : SlotRanges.of(Keys.firstSlot(group), Keys.lastSlot(group));
     }
 
     /** Returns whether the session limits are so generous that no session is closed for capacity or idleness. */
@@ -184,8 +215,8 @@ final class Scenario {
 
     @Override
     public String toString() {
-        return nodes + " nodes, " + groups + " groups of " + replicas + ", " + clients + " clients with "
-                + lanesPerClient + " lanes, "
+        return nodes + " nodes, " + groups + " groups of " + replicas + ", "
+                + (services ? "" : clients + " clients with " + lanesPerClient + " lanes, ")
                 + faultyNanos / SECOND + " s with " + faults.size() + " faults, election timeout "
                 + electionNanos / MILLI
                 + " ms" + (elastic ? ", elastic" : "") + (memory ? ", without fsync" : "")

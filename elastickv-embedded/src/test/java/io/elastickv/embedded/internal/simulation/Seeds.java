@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.simulation;
 
+import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -18,13 +20,19 @@ final class Seeds {
 
     /** Runs the seeds {@code first} to {@code first + count - 1} on {@code threads} threads. */
     static RunStatistics run(long first, long count, int threads, boolean elastic) throws InterruptedException {
+        return run(first, count, threads, seed -> new Scenario(seed, Mutation.NONE, elastic));
+    }
+
+    /** Runs the scenarios of the seeds {@code first} to {@code first + count - 1} on {@code threads} threads. */
+    static RunStatistics run(long first, long count, int threads, LongFunction<Scenario> scenarios)
+            throws InterruptedException {
         RunStatistics figures = new RunStatistics();
         AtomicLong next = new AtomicLong(first);
         AtomicReference<@Nullable AssertionError> failed = new AtomicReference<>();
         Runnable work = () -> {
             long seed;
             while (failed.get() == null && (seed = next.getAndIncrement()) < first + count) {
-                AssertionError failure = run(new Scenario(seed, Mutation.NONE, elastic), null, figures);
+                AssertionError failure = run(scenarios.apply(seed), null, figures);
                 if (failure != null) {
                     failed.compareAndSet(null, failure);
                 }
@@ -49,8 +57,25 @@ final class Seeds {
         return figures;
     }
 
+    /** Runs one seed, with only the faults that {@code -Dsim.faults} lists if that property is set. */
+    static void replay(Scenario scenario) {
+        String chosen = System.getProperty("sim.faults");
+        Set<Integer> faults = chosen == null
+                ? null
+                : Arrays.stream(chosen.split(","))
+                        .filter(number -> !number.isEmpty())
+                        .map(Integer::valueOf)
+                        .collect(Collectors.toSet());
+        AssertionError failure = run(scenario, faults, new RunStatistics());
+        if (failure != null) {
+            throw failure;
+        }
+        System.out.println("seed " + scenario.seed + " passes all checks: " + scenario);
+    }
+
     /** Runs one seed, and returns its failure or null. */
-    static @Nullable AssertionError run(Scenario scenario, @Nullable Set<Integer> faults, RunStatistics figures) {
+    private static @Nullable AssertionError run(
+            Scenario scenario, @Nullable Set<Integer> faults, RunStatistics figures) {
         Simulation simulation = new Simulation(scenario, Mutation.NONE, faults);
         try {
             simulation.run();
@@ -64,7 +89,11 @@ final class Seeds {
     private static AssertionError explain(Simulation simulation, @Nullable Set<Integer> faults, Throwable cause) {
         Set<Integer> needed = faults != null ? faults : shrink(simulation.scenario, property(cause));
         StringBuilder text = new StringBuilder("seed ").append(simulation.scenario.seed);
-        text.append(" (").append(simulation.scenario).append("): ").append(cause.getMessage());
+        text.append(" (")
+                .append(simulation.scenario)
+                .append(simulation.services == null ? "" : ", " + simulation.services.plan)
+                .append("): ")
+                .append(cause.getMessage());
         text.append("\nThese faults are enough to reproduce the failure:");
         for (Fault fault : simulation.scenario.faults) {
             if (needed.contains(fault.number())) {
@@ -73,12 +102,19 @@ final class Seeds {
         }
         text.append("\nReplay it with\n  mvn -q test -pl elastickv-embedded -am -Dsurefire.failIfNoSpecifiedTests=false"
                         + " -Dtest="
-                        + (simulation.scenario.elastic ? "ElasticSimulationTest" : "WholeStackSimulationTest")
+                        + testOf(simulation.scenario)
                         + " -Dsim.seed=")
                 .append(simulation.scenario.seed)
                 .append(" -Dsim.faults=")
                 .append(needed.stream().map(String::valueOf).collect(Collectors.joining(",")));
         return new AssertionError(text.toString(), simulation.trace == null ? cause : simulation.trace);
+    }
+
+    private static String testOf(Scenario scenario) {
+        if (scenario.services) {
+            return "ServicesSimulationTest";
+        }
+        return scenario.elastic ? "ElasticSimulationTest" : "WholeStackSimulationTest";
     }
 
     private static String property(Throwable e) {
@@ -116,8 +152,7 @@ final class Seeds {
 
     private static boolean fails(Scenario scenario, Set<Integer> faults, String property) {
         try {
-            Scenario again = new Scenario(scenario.seed, Mutation.NONE, scenario.elastic);
-            new Simulation(again, Mutation.NONE, faults).run();
+            new Simulation(scenario.again(), Mutation.NONE, faults).run();
             return false;
         } catch (RuntimeException | Error e) {
             return property(e).equals(property);

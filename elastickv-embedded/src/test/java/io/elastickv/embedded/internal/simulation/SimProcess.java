@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.raft.SteppedLoop;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.RpcHandler;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -52,12 +54,19 @@ final class SimProcess {
     /** Null if the scenario has fixed shards. */
     final @Nullable ElasticHost elastic;
 
+    /** Null if the scenario does not use the services. */
+    final @Nullable ClientLayer client;
+
     private final SteppedLoop loop;
     private final SplittableRandom random;
     private final long nanosOffset;
     private final List<Runnable> held = new ArrayList<>();
 
     boolean paused;
+
+    /** The number of times that the process was paused or resumed. */
+    int pauseChanges;
+
     private boolean ended;
     private final boolean connectionsBreak;
     private boolean applyFails;
@@ -107,6 +116,7 @@ final class SimProcess {
                 1 << 20,
                 figures);
         server.register(handlers::put);
+        client = simulation.services == null ? null : new ClientLayer(this, simulation.services, random.split());
         elastic = simulation.scenario.elastic ? new ElasticHost(this, random.split()) : null;
     }
 
@@ -136,13 +146,26 @@ final class SimProcess {
         Replica replica = new Replica(this, group, member, initial, directory);
         replicas.put(group, replica);
         loop.loop().execute(replica.group::start);
+        loop.loop().execute(() -> serves(group, replica.endpoint));
+    }
+
+    /** Tells the router that a local replica serves requests, or with null that the replica has stopped serving. */
+    void serves(int group, @Nullable ShardEndpoint endpoint) {
+        if (client != null && endpoint != null) {
+            client.routing.router.localAdded(group, endpoint);
+        } else if (client != null) {
+            client.routing.router.localGone(group);
+        }
     }
 
     /** Closes a replica that has left its group. */
     void drop(int group) {
         Replica replica = replicas.remove(group);
         if (replica != null) {
-            onLoop(replica.group::close);
+            onLoop(() -> {
+                serves(group, null);
+                replica.group.close();
+            });
         }
     }
 
@@ -171,6 +194,9 @@ final class SimProcess {
     }
 
     void start() {
+        if (client != null) {
+            Objects.requireNonNull(simulation.services).processStarted(client);
+        }
         wake();
         poll();
         if (elastic != null) {
@@ -213,6 +239,7 @@ final class SimProcess {
 
     void pause() {
         paused = true;
+        pauseChanges++;
     }
 
     void resume() {
@@ -220,6 +247,7 @@ final class SimProcess {
             return;
         }
         paused = false;
+        pauseChanges++;
         List<Runnable> waiting = List.copyOf(held);
         held.clear();
         waiting.forEach(this::now);
@@ -240,6 +268,9 @@ final class SimProcess {
     }
 
     void replicaFailed(Replica replica, String reason, Throwable cause) {
+        if (simulation.scenario.services) {
+            simulation.trace = cause;
+        }
         failed("group " + replica.groupId + ": " + reason + ": " + cause);
     }
 
@@ -392,6 +423,9 @@ final class SimProcess {
             due = Math.min(due, replica.core.nextDeadlineNanos() - nanosOffset);
         }
         due = Math.max(due, nextLoopTickNanos);
+        if (client != null) {
+            due = Math.max(now + 1, loop.nextAlarmNanos(due + nanosOffset) - nanosOffset);
+        }
         if (tickAtNanos <= due && tickAtNanos > now) {
             return;
         }

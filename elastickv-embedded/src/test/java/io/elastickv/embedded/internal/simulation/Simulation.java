@@ -48,6 +48,10 @@ final class Simulation {
     final Oracle oracle;
     final Histories histories = new Histories();
     final PartitionWorkload partitions;
+
+    /** Null if the scenario does not use the services. */
+    final @Nullable ServiceRun services;
+
     final List<Node> nodes = new ArrayList<>();
     final List<String> nodeNames = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
@@ -140,6 +144,7 @@ final class Simulation {
         lastClient = new Client(this, scenario.clients, random.split());
         faultInjector = new FaultInjector(this);
         adminRequests = new AdminRequests(this, new SplittableRandom(scenario.seed));
+        services = scenario.services ? new ServiceRun(this, random.split()) : null;
     }
 
     boolean happens(Fault fault) {
@@ -276,6 +281,21 @@ final class Simulation {
      * @throws Violation if a checked property does not hold
      */
     void run() {
+        if (services == null) {
+            runPhases();
+            return;
+        }
+        LoggedErrors.reportTo(oracle);
+        try {
+            services.begin();
+            runPhases();
+        } finally {
+            LoggedErrors.stopReporting();
+            services.threads.close();
+        }
+    }
+
+    private void runPhases() {
         nodes.forEach(Node::start);
         clients.forEach(client -> client.lanes.forEach(Lane::think));
         evictPeriodically();
@@ -294,7 +314,7 @@ final class Simulation {
         adminRequests.end();
         note(-1);
         // The clients continue for a while on the healthy cluster.
-        runFor(3 * scenario.electionNanos);
+        runFor(services == null ? 3 * scenario.electionNanos : 3 * SECOND);
         clientsActive = false;
         long deadline = time.now() + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS;
         long asked = time.now();
@@ -311,8 +331,12 @@ final class Simulation {
             }
             runFor(100 * MILLI);
         }
-        runFor(scenario.maxTtlMillis * MILLI + SECOND);
-        readAllKeys(deadline + 20 * SECOND);
+        if (services == null) {
+            runFor(scenario.maxTtlMillis * MILLI + SECOND);
+            readAllKeys(deadline + 20 * SECOND);
+        } else {
+            services.finish();
+        }
         checkLogs();
         partitions.check();
         Violation found = histories.check();
@@ -321,7 +345,7 @@ final class Simulation {
         }
     }
 
-    private void runFor(long nanos) {
+    void runFor(long nanos) {
         runUntil(time.now() + nanos);
     }
 
@@ -362,6 +386,10 @@ final class Simulation {
      * operation has ended and every replica has applied all entries.
      */
     private @Nullable String unsettled() {
+        String unfinishedCall = services == null ? null : services.unfinishedCall();
+        if (unfinishedCall != null) {
+            return unfinishedCall;
+        }
         for (Client client : clients) {
             for (Lane lane : client.lanes) {
                 if (lane.isBusy()) {

@@ -3,9 +3,6 @@ package io.elastickv.embedded.internal.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +28,7 @@ class WholeStackSimulationTest {
     void theStackIsSafeAndLiveUnderFaults() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
-            replay(only);
+            Seeds.replay(new Scenario(only));
             return;
         }
         check("whole stack", Seeds.run(FIRST, Long.getLong("sim.stack.seeds", 1_000), 1, false));
@@ -60,24 +57,6 @@ class WholeStackSimulationTest {
         Simulation simulation = new Simulation(seed);
         simulation.run();
         return simulation.digest();
-    }
-
-    private static void replay(long seed) {
-        AssertionError failure = Seeds.run(new Scenario(seed), chosenFaults(), new RunStatistics());
-        if (failure != null) {
-            throw failure;
-        }
-        System.out.println("seed " + seed + " passes all checks: " + new Scenario(seed));
-    }
-
-    private static @Nullable Set<Integer> chosenFaults() {
-        String chosen = System.getProperty("sim.faults");
-        return chosen == null
-                ? null
-                : Arrays.stream(chosen.split(","))
-                        .filter(number -> !number.isEmpty())
-                        .map(Integer::valueOf)
-                        .collect(Collectors.toSet());
     }
 
     private static void check(String what, RunStatistics figures) {

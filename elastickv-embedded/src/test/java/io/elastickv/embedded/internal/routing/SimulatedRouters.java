@@ -1,0 +1,40 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcHandler;
+
+/** Gives the simulation access to the constructor of {@link Router} that replaces the network and the clock. */
+public final class SimulatedRouters {
+
+    /** The RPC endpoint of a simulated process. */
+    public interface Transport {
+
+        /** Sends a request to another node. */
+        void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
+
+        /** Registers the handler for the requests of one method. */
+        void register(int method, RpcHandler handler);
+
+        /** Returns whether this node has a connection to the peer. */
+        boolean reaches(String peer);
+    }
+
+    private SimulatedRouters() {}
+
+    /** Creates a router that takes all time and randomness from {@code scheduler}. */
+    public static Router create(String self, Transport transport, Scheduler scheduler) {
+        Attempts.Calls calls = new Attempts.Calls() {
+            @Override
+            public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+                transport.call(peer, method, payload, timeoutNanos, callback);
+            }
+
+            @Override
+            public boolean reaches(String peer) {
+                return transport.reaches(peer);
+            }
+        };
+        Backoff backoff = new Backoff(bound -> scheduler.random().nextLong(bound));
+        return new Router(self, calls, transport::register, 1_000, 16 << 20, backoff, scheduler);
+    }
+}

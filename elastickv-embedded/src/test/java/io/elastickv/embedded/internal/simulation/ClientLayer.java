@@ -1,0 +1,130 @@
+package io.elastickv.embedded.internal.simulation;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Functions;
+import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
+import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
+import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.txn.Coordinators;
+import io.elastickv.embedded.internal.client.txn.Resolver;
+import io.elastickv.embedded.internal.client.txn.Transactions;
+import io.elastickv.embedded.internal.client.watch.ChangePolls;
+import io.elastickv.embedded.internal.client.watch.Decoder;
+import io.elastickv.embedded.internal.client.watch.KeyWatch;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** The production client layer of one simulated process. The services are assembled as in {@code NodeServices}. */
+final class ClientLayer {
+
+    final SimProcess process;
+    final ProcessScheduler scheduler;
+    final ProcessRouting routing;
+    final Store store;
+    final Functions functions;
+    final NodeCoordination coordination;
+
+    /** Whether the process has begun to close its services. */
+    boolean closing;
+
+    private final Coordinators coordinators;
+    private final ChangePolls polls;
+    private final Resolver resolver;
+
+    ClientLayer(SimProcess process, ServiceRun run, SplittableRandom random) {
+        this.process = process;
+        scheduler = new ProcessScheduler(process, run.threads, random);
+        routing = new ProcessRouting(process, scheduler);
+        String self = process.node.name;
+        Executor callbacks = scheduler::execute;
+        Executor bodies = run.plan.blockingBodies ? scheduler::executeBlocking : callbacks;
+
+        coordinators = new Coordinators(process.node::wallMillis);
+        Store plain = new Store(routing.router, new CallbackBatcher(callbacks), run.plan.timeout);
+        Transactions transactions = new Transactions(plain, coordinators, scheduler::executeBlocking, bodies);
+        store = plain.with(transactions);
+        resolver = new Resolver(store);
+        polls = new ChangePolls(store.completingOn(callbacks), callbacks, () -> "simulation");
+        coordination = new NodeCoordination(self, store, callbacks, key -> watch(key, true));
+        NodeFunctions nodeFunctions =
+                new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
+        routing.register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
+        functions = nodeFunctions;
+    }
+
+    private final class FunctionPeers implements NodeFunctions.Peers {
+        @Override
+        public void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback) {
+            routing.call(peer, RpcMethods.CALL_FUNCTION, request, timeoutNanos, callback);
+        }
+
+        @Override
+        public boolean reaches(String peer) {
+            return routing.reaches(peer);
+        }
+    }
+
+    /** Opens the router and starts the periodic tasks. */
+    void start(long upgradeNanos) {
+        routing.start(upgradeNanos);
+        scheduler.every(Resolver.PERIOD_MILLIS * MILLI, this::resolveAbandonedTransactions);
+        scheduler.every(SessionExpiry.CHECK_MILLIS * MILLI, this::checkLeases);
+    }
+
+    private void resolveAbandonedTransactions() {
+        for (Replica replica : process.replicas.values()) {
+            if (replica.group.status().role() == Role.LEADER) {
+                process.loop().execute(() -> resolver.pass(replica.machine.system(), replica.group.clockMillis()));
+            }
+        }
+    }
+
+    private void checkLeases() {
+        for (Replica replica : process.replicas.values()) {
+            if (replica.machine.system().leases.needsChecks()) {
+                process.loop()
+                        .execute(() -> SessionExpiry.check(
+                                store,
+                                replica.machine.system().leases,
+                                replica.group.clockMillis(),
+                                replica.group.status().role() == Role.LEADER));
+            }
+        }
+    }
+
+    /** Releases the locks, leaderships and intents of this process. */
+    CompletableFuture<Boolean> close() {
+        return coordination
+                .closeAsync()
+                .thenCompose(released -> coordinators.close(store).thenApply(ended -> released));
+    }
+
+    Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {
+        return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
+    }
+
+    /** Returns whether this process knows that cluster version 3 is active. */
+    boolean isUpgraded() {
+        return store.isActive(ClusterVersion.THIRD);
+    }
+
+    /** Returns whether the process still exists. It may be paused. */
+    boolean isAlive() {
+        return process.node.process() == process;
+    }
+
+    @Override
+    public String toString() {
+        return process.node.name;
+    }
+}

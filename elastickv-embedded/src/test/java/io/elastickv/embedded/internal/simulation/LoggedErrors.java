@@ -1,0 +1,60 @@
+package io.elastickv.embedded.internal.simulation;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import io.elastickv.api.ElastickvException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+
+/**
+ * Turns swallowed exceptions into violations. Event loops and callbacks survive an unexpected exception by logging it,
+ * which would hide the defect from the simulation.
+ */
+final class LoggedErrors extends TurboFilter {
+
+    private static final ThreadLocal<Oracle> ORACLE = new ThreadLocal<>();
+
+    static {
+        LoggedErrors filter = new LoggedErrors();
+        filter.start();
+        ((LoggerContext) LoggerFactory.getILoggerFactory()).addTurboFilter(filter);
+    }
+
+    private LoggedErrors() {}
+
+    /** Reports the exceptions that the current thread logs from now on. */
+    static void reportTo(Oracle oracle) {
+        ORACLE.set(oracle);
+    }
+
+    static void stopReporting() {
+        ORACLE.remove();
+    }
+
+    @Override
+    public FilterReply decide(
+            Marker marker,
+            Logger logger,
+            Level level,
+            String format,
+            Object @Nullable [] arguments,
+            @Nullable Throwable thrown) {
+        Oracle oracle = level.isGreaterOrEqual(Level.WARN) ? ORACLE.get() : null;
+        Object last = arguments == null || arguments.length == 0 ? thrown : arguments[arguments.length - 1];
+        if (oracle != null && last instanceof Throwable failure && isUnexpected(logger.getName(), failure)) {
+            oracle.failed(logger.getName() + " logged \"" + format + "\"", failure);
+        }
+        return FilterReply.NEUTRAL;
+    }
+
+    /** The storage components log the disk faults that the simulation injects, so their messages do not count. */
+    private static boolean isUnexpected(String logger, Throwable failure) {
+        return !(failure instanceof ElastickvException)
+                && Stream.of(".client.", ".routing.", ".Futures", ".EventLoop").anyMatch(logger::contains);
+    }
+}

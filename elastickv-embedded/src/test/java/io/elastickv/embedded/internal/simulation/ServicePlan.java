@@ -1,0 +1,63 @@
+package io.elastickv.embedded.internal.simulation;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** The choices that a seed makes for the services, in addition to its {@link Scenario}. */
+final class ServicePlan {
+
+    /** The workloads. A seed runs only some of them, so that each gets more contention for the same cost. */
+    enum Kind {
+        LISTS,
+        BANK,
+        RANGES,
+        LOCKS,
+        ELECTIONS,
+        EPHEMERAL_ENTRIES,
+        WATCHES
+    }
+
+    final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
+
+    /** The request timeout of all nodes. */
+    final Duration timeout;
+
+    /** The lease of locks and elections. */
+    final Duration lease;
+
+    /** The largest number of calls that start together. */
+    final int burstCalls;
+
+    /**
+     * Whether the bodies that the library runs on its own threads may block. Otherwise those bodies use only the keys
+     * that they have declared, and run without a thread, which is faster.
+     */
+    final boolean blockingBodies;
+
+    /** The time at which the cluster activates cluster version 3, or 0 if that version is active from the start. */
+    final long upgradeNanos;
+
+    ServicePlan(Scenario scenario, Mutation mutation, SplittableRandom random) {
+        Kind[] kinds = Kind.values();
+        workloads.addAll(mutation.workloads());
+        for (int i = workloads.isEmpty() ? 1 + random.nextInt(3) : 0; i > 0; i--) {
+            workloads.add(kinds[random.nextInt(kinds.length)]);
+        }
+        timeout = Duration.ofSeconds(random.nextBoolean() ? 3 : 10);
+        lease = Duration.ofSeconds(1 + random.nextInt(4));
+        burstCalls = 3 + random.nextInt(8);
+        blockingBodies = random.nextInt(4) == 0;
+        upgradeNanos = random.nextInt(4) == 0 ? 1 + random.nextLong(scenario.faultyNanos) : 0;
+    }
+
+    @Override
+    public String toString() {
+        return workloads + ", timeout " + timeout.toSeconds() + " s, lease " + lease.toSeconds() + " s"
+                + (blockingBodies ? ", blocking bodies" : "")
+                + (upgradeNanos == 0 ? "" : ", upgrade at " + upgradeNanos / MILLI + " ms");
+    }
+}

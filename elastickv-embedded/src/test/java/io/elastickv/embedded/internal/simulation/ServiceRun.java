@@ -1,0 +1,248 @@
+package io.elastickv.embedded.internal.simulation;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the workloads of the services in one {@link Simulation}. Calls start in bursts, so that they contend with each
+ * other. A burst precedes each fault by a few milliseconds, so that the fault hits calls that are in progress.
+ */
+final class ServiceRun {
+
+    /** The time within which a healthy cluster must complete each step at the end of a run. */
+    private static final long STEP_NANOS = 30 * SECOND;
+
+    private static final boolean TRACE = Boolean.getBoolean("sim.trace");
+
+    final Simulation simulation;
+    final ServicePlan plan;
+    final CallerThreads threads;
+    final TransactionCalls transactions;
+    final Leftovers leftovers;
+    final Map<ServiceSituation, Long> situations = new EnumMap<>(ServiceSituation.class);
+    long successfulCalls;
+
+    private final SplittableRandom random;
+    private final List<Workload> workloads = new ArrayList<>();
+    private final Set<ServiceCall> inProgress = new LinkedHashSet<>();
+
+    private long stamps;
+    private boolean healthy;
+
+    ServiceRun(Simulation simulation, SplittableRandom random) {
+        this.simulation = simulation;
+        this.random = random;
+        plan = new ServicePlan(simulation.scenario, simulation.mutation, random);
+        threads = new CallerThreads(simulation.oracle);
+        transactions = new TransactionCalls(this, random.split());
+        leftovers = new Leftovers(simulation);
+        for (ServicePlan.Kind kind : plan.workloads) {
+            workloads.add(
+                    switch (kind) {
+                        case LISTS -> new ListWorkload(this, random.split());
+                        case BANK, RANGES -> new BankWorkload(this, random.split());
+                        case LOCKS -> new LockWorkload(this, random.split());
+                        case ELECTIONS -> new ElectionWorkload(this, random.split());
+                        case EPHEMERAL_ENTRIES -> new EphemeralWorkload(this, random.split());
+                        case WATCHES -> new WatchWorkload(this, random.split());
+                    });
+        }
+    }
+
+    // ---- events of the simulation
+
+    /** Schedules the calls for the time in which faults occur. */
+    void begin() {
+        for (Fault fault : simulation.scenario.faults) {
+            long leadNanos =
+                    random.nextLong(4 * (simulation.scenario.maxDelayNanos + simulation.scenario.maxSyncNanos));
+            simulation.time.at(fault.atNanos() - leadNanos, this::burst);
+        }
+        for (long at = 0; at < simulation.scenario.faultyNanos + SECOND; at += random.nextLong(2 * SECOND)) {
+            simulation.time.at(at, this::burst);
+        }
+    }
+
+    void processStarted(ClientLayer client) {
+        long knownNanos = 0;
+        if (plan.upgradeNanos > 0) {
+            // A restarted node may need a moment to learn of an activation that it knew before.
+            knownNanos = Math.max(plan.upgradeNanos, simulation.time.now()) + random.nextLong(SECOND + SECOND / 2);
+        }
+        client.start(knownNanos);
+        transactions.register(client);
+        workloads.forEach(workload -> workload.processStarted(client));
+    }
+
+    /** Called when a replica has become the leader of its group. */
+    void elected(Replica leader) {
+        trace(() -> leader.process.node.name + " leads shard " + leader.groupId);
+        if (Leftovers.hasIntents(leader.machine)) {
+            reached(ServiceSituation.FAILOVER_DURING_COMMIT);
+        }
+    }
+
+    /** Called when the first replica of a group has applied a log entry. */
+    void applied(Replica replica, long index, byte[] payload, Object result) {
+        trace(() -> "shard " + replica.groupId + " applies entry " + index + " on " + replica.process.node.name + ": "
+                + CommandCodec.decode(payload).command() + " -> " + result);
+    }
+
+    /** Called when the slots of a shard have changed. */
+    void ownershipChanged(ShardStateMachine shard) {
+        if (Leftovers.hasIntents(shard) || Leftovers.hasLocks(shard)) {
+            reached(ServiceSituation.SERVICE_STATE_MOVED);
+        }
+    }
+
+    /** Starts several calls of one workload on random nodes, at almost the same time. */
+    void burst() {
+        if (!simulation.clientsActive) {
+            return;
+        }
+        Workload workload = workloads.get(random.nextInt(workloads.size()));
+        for (int i = random.nextInt(plan.burstCalls); i >= 0; i--) {
+            ClientLayer client = anyClient();
+            if (client != null && client.process.isRunning()) {
+                client.scheduler.schedule(random.nextLong(2 * simulation.scenario.maxDelayNanos), () -> {
+                    if (simulation.clientsActive && !client.closing) {
+                        workload.startCall(client);
+                    }
+                });
+            }
+        }
+    }
+
+    /** Lets the services of a process release what they hold, as a closing node does, and then runs {@code stop}. */
+    void closeServices(ClientLayer client, Runnable stop) {
+        client.closing = true;
+        call(client, "orderly close")
+                .withoutTimeout()
+                .then(() -> simulation.time.after(0, stop))
+                .async(client::close, closed -> {});
+    }
+
+    // ---- the end of the run
+
+    /** Returns a call of a living process that has not ended, or null if there is none. */
+    @Nullable
+    String unfinishedCall() {
+        inProgress.removeIf(call -> !call.client.isAlive());
+        return inProgress.isEmpty() ? null : inProgress.iterator().next() + " has not ended";
+    }
+
+    /** Checks that the services work on the settled cluster and leave nothing behind, and checks the histories. */
+    void finish() {
+        await(leftovers::ofTransactions);
+        await(() -> clients().stream().allMatch(ClientLayer::isUpgraded) ? null : "a node is not upgraded");
+        healthy = true;
+        for (Workload workload : workloads) {
+            clients().forEach(workload::startCall);
+        }
+        await(this::unfinishedCall);
+        for (Workload workload : workloads) {
+            workload.readFinalState(Objects.requireNonNull(anyClient()));
+        }
+        await(this::unfinishedCall);
+        workloads.forEach(workload -> await(workload::unmetCondition));
+        workloads.forEach(Workload::stop);
+        await(this::unfinishedCall);
+        await(leftovers::ofAnyService);
+        await(this::pendingOperation);
+        workloads.forEach(Workload::check);
+    }
+
+    private @Nullable String pendingOperation() {
+        return clients().stream()
+                .filter(client -> client.routing.router.metrics().pending() > 0)
+                .map(client -> "the router of " + client + " still has operations in flight")
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void await(Supplier<@Nullable String> unmetCondition) {
+        long deadline = simulation.time.now() + STEP_NANOS;
+        for (String unmet = unmetCondition.get(); unmet != null; unmet = unmetCondition.get()) {
+            if (simulation.time.now() > deadline) {
+                throw new Violation("liveness", unmet + ", after " + STEP_NANOS / SECOND + " s on a healthy cluster");
+            }
+            simulation.runFor(100 * MILLI);
+        }
+    }
+
+    // ---- for the workloads
+
+    /** Registers a call, which the workload must then start. */
+    ServiceCall call(ClientLayer client, String description) {
+        ServiceCall call = new ServiceCall(this, client, description, healthy);
+        inProgress.add(call);
+        if (plan.upgradeNanos > 0 && clients().stream().anyMatch(other -> other.isUpgraded() != client.isUpgraded())) {
+            reached(ServiceSituation.CALL_DURING_UPGRADE);
+        }
+        trace(() -> client + " starts " + description);
+        return call;
+    }
+
+    void ended(ServiceCall call, @Nullable Object detail) {
+        inProgress.remove(call);
+        successfulCalls += call.result == ServiceCall.Result.OK ? 1 : 0;
+        simulation.note(call.began ^ call.result.name().hashCode());
+        trace(() -> call + " ends with " + detail);
+    }
+
+    /** Returns whether the faults have ended and the cluster has recovered, so that every new call must succeed. */
+    boolean isHealthy() {
+        return healthy;
+    }
+
+    /** Returns a number that is larger than all earlier stamps. Stamps order events that have the same virtual time. */
+    long stamp() {
+        return ++stamps;
+    }
+
+    /** Returns the client layers of the living processes. */
+    List<ClientLayer> clients() {
+        List<ClientLayer> clients = new ArrayList<>();
+        for (Node node : simulation.nodes) {
+            SimProcess process = node.process();
+            if (process != null && process.client != null) {
+                clients.add(process.client);
+            }
+        }
+        return clients;
+    }
+
+    private @Nullable ClientLayer anyClient() {
+        List<ClientLayer> clients = clients();
+        return clients.isEmpty() ? null : clients.get(random.nextInt(clients.size()));
+    }
+
+    void reached(ServiceSituation situation) {
+        situations.merge(situation, 1L, Long::sum);
+    }
+
+    void violated(String property, String what) {
+        simulation.oracle.violated(property, what);
+    }
+
+    /** Prints an event if {@code -Dsim.trace=true} is set. */
+    void trace(Supplier<String> event) {
+        if (TRACE) {
+            System.out.printf("%,11d us %s%n", simulation.time.now() / MICRO, event.get());
+        }
+    }
+}

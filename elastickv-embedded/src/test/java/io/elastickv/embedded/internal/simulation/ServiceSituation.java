@@ -1,0 +1,36 @@
+package io.elastickv.embedded.internal.simulation;
+
+/** The situations that the seeds must reach, because the checks of the services prove little without them. */
+enum ServiceSituation {
+    /** The body of a transaction or a function ran more than once for one call. */
+    BODY_RAN_AGAIN,
+    /** A call was reported as not applied. */
+    NOT_APPLIED,
+    /** A call took effect, although its caller died or received no result. */
+    APPLIED_WITHOUT_RESULT,
+    /** A replica became the leader of a shard that had prepared transactions. */
+    FAILOVER_DURING_COMMIT,
+    /** A function call succeeded, although a shard elected a new leader during the call. */
+    FUNCTION_SURVIVED_FAILOVER,
+    /** A shard split or gave slots away while it had prepared transactions or locks. */
+    SERVICE_STATE_MOVED,
+    /** A call started while some nodes knew of cluster version 3 and others did not. */
+    CALL_DURING_UPGRADE,
+
+    /** A lock was granted to a request that had started while another grant was held. */
+    LOCK_HANDED_OVER,
+    /** A lock was granted after its holder had died or lost its lease. */
+    LOCK_TAKEN_FROM_LOST_HOLDER,
+    /** The store rejected a write because of its fence. */
+    FENCED_WRITE_REJECTED,
+    /** An election got a new leader after the previous leader had died or lost its lease. */
+    ELECTION_LEADER_REPLACED,
+    /** The cluster deleted an ephemeral entry whose node had died. */
+    EPHEMERAL_ENTRY_OF_DEAD_NODE_REMOVED,
+    /** A subscriber fell behind the history of its watch and received RESET. */
+    WATCH_RESET,
+    /** A subscriber resumed from a cursor. */
+    WATCH_RESUMED,
+    /** A subscriber received a change after a shard had elected a new leader. */
+    WATCH_SURVIVED_FAILOVER
+}

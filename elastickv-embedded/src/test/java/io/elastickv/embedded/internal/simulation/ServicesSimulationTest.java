@@ -1,0 +1,62 @@
+package io.elastickv.embedded.internal.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Runs many seeds of {@link Simulation} in which the nodes use transactions, functions, locks, elections and watches.
+ * {@code -Dsim.services.seeds=N} sets the number of seeds, and {@code -Dsim.trace=true} prints the calls, faults and
+ * log entries of a replayed seed. The properties {@code sim.seed}, {@code sim.faults}, {@code sim.log} and
+ * {@code sim.first} work as in {@link WholeStackSimulationTest}.
+ */
+@Tag("simulation")
+@Tag("slow")
+@Quiet
+class ServicesSimulationTest {
+
+    @Test
+    void theServicesAreSafeAndLiveUnderFaults() throws InterruptedException {
+        Long only = Long.getLong("sim.seed");
+        if (only != null) {
+            Seeds.replay(scenario(only));
+            return;
+        }
+        run(Long.getLong("sim.first", 1), Long.getLong("sim.services.seeds", 150), 1);
+    }
+
+    /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */
+    @Test
+    @Tag("soak")
+    void theServicesAreSafeAndLiveOverManySeeds() throws InterruptedException {
+        int threads = Integer.getInteger("sim.threads", Runtime.getRuntime().availableProcessors());
+        run(Long.getLong("sim.first", 1_000_000), Long.getLong("sim.services.soak", 20_000), threads);
+    }
+
+    @Test
+    void theSameSeedProducesTheSameRun() {
+        for (int seed = 0; seed < Integer.getInteger("sim.services.replays", 30); seed++) {
+            assertThat(digest(seed)).as("seed %d", seed).isEqualTo(digest(seed));
+        }
+    }
+
+    private static long digest(long seed) {
+        Simulation simulation = new Simulation(scenario(seed), Mutation.NONE, null);
+        simulation.run();
+        return simulation.digest();
+    }
+
+    private static Scenario scenario(long seed) {
+        return Scenario.withServices(seed, Mutation.NONE);
+    }
+
+    private static void run(long first, long count, int threads) throws InterruptedException {
+        RunStatistics figures = Seeds.run(first, count, threads, ServicesSimulationTest::scenario);
+        System.out.println("services: " + figures.ofServices());
+        assertThat(figures.serviceCalls()).isGreaterThan(30 * figures.seeds());
+        for (ServiceSituation situation : ServiceSituation.values()) {
+            assertThat(figures.reached(situation)).as("%s", situation).isGreaterThan(figures.seeds() / 100);
+        }
+    }
+}
