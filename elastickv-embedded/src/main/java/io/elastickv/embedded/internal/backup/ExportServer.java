@@ -213,9 +213,11 @@ final class ExportServer {
     }
 
     private void cancelReservation(Request request) {
-        ViewReservations reservations = reservationsOf(request.shard());
-        reservations.cancel(request.export());
-        reservations.cancel(UNKNOWN_EXPORT);
+        ViewReservations reservations = reservationsByShard.get(request.shard());
+        if (reservations != null) {
+            reservations.cancel(request.export());
+            reservations.cancel(UNKNOWN_EXPORT);
+        }
     }
 
     private @Nullable ShardExport find(Request request, Responder responder) {
