@@ -24,7 +24,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
 
     /**
      * Adds a ticket to the queue of a lock, and creates or renews the session's record in the slot. The result is
-     * {@link CoordinationResult.Admitted}.
+     * {@link CoordinationResult.Leased}.
      *
      * @param waits whether the ticket stays in the queue if other tickets hold the permits
      * @param value the value that observers see while the ticket is the first holder
@@ -60,9 +60,9 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * Renews a session in those of the given slots that the shard owns. The result is
      * {@link CoordinationResult.Renewed}.
      *
-     * @param records the slots, each with the version at which the session's record was created
+     * @param tickets the IDs of the tickets that the session relies on, each with its slot
      */
-    record Renew(int slot, long session, List<SlotVersion> records) implements CoordinationCommand {
+    record Renew(int slot, long session, List<SlotNumber> tickets) implements CoordinationCommand {
         @Override
         public int type() {
             return 66;
@@ -70,7 +70,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
 
         @Override
         public void writeBody(ByteWriter out) {
-            SlotVersion.writeAll(out.putVarint(slot).putLong(session), records);
+            SlotNumber.writeAll(out.putVarint(slot).putLong(session), tickets);
         }
     }
 
@@ -81,7 +81,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * @param records the slots, each with the version of the last renewal or with {@link #ANY_VERSION}; a record that
      *     has been renewed since is kept
      */
-    record EndSession(int slot, long session, List<SlotVersion> records) implements CoordinationCommand {
+    record EndSession(int slot, long session, List<SlotNumber> records) implements CoordinationCommand {
         public static final long ANY_VERSION = 0;
 
         @Override
@@ -91,7 +91,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
 
         @Override
         public void writeBody(ByteWriter out) {
-            SlotVersion.writeAll(out.putVarint(slot).putLong(session), records);
+            SlotNumber.writeAll(out.putVarint(slot).putLong(session), records);
         }
     }
 
@@ -110,7 +110,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
 
     /**
      * Writes a key, and adds a ticket whose end deletes the written value. The result is
-     * {@link CoordinationResult.Admitted} with the value's version as the token, or {@link CommandResult.Blocked}.
+     * {@link CoordinationResult.Leased} with the value's version as the token, or {@link CommandResult.Blocked}.
      */
     record PutEphemeral(int slot, long session, Ticket ticket, byte[] key, byte[] value)
             implements CoordinationCommand {
@@ -164,8 +164,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
                         in.getBoolean(),
                         in.getBytes(MAX_VALUE_BYTES));
             case 65 -> new Release(Fields.slot(in), in.getLong(), in.getLong());
-            case 66 -> new Renew(Fields.slot(in), in.getLong(), SlotVersion.readAll(in));
-            case 67 -> new EndSession(Fields.slot(in), in.getLong(), SlotVersion.readAll(in));
+            case 66 -> new Renew(Fields.slot(in), in.getLong(), SlotNumber.readAll(in));
+            case 67 -> new EndSession(Fields.slot(in), in.getLong(), SlotNumber.readAll(in));
             case 68 -> new ForceRelease(Fields.slot(in), in.getBytes(LeaseCommand.MAX_NAME_BYTES));
             case 69 ->
                 new PutEphemeral(Fields.slot(in), in.getLong(), Ticket.read(in), Fields.key(in), Fields.value(in));

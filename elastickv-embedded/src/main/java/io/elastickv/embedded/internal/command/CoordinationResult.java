@@ -26,13 +26,12 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
     }
 
     /**
-     * The result of adding a ticket to a session.
+     * The result of renewing a session.
      *
-     * @param token the fencing token, or a status code such as {@link Ticket#WAITING}
-     * @param recordCreated the version at which the session's record in the slot was created, or 0 if the ticket was
-     *     refused
+     * @param lastSlot the shard's last slot; the tickets of later slots have not been renewed
+     * @param lost the tickets that no longer exist
      */
-    record Admitted(long token, long recordCreated) implements CoordinationResult {
+    record Renewed(int lastSlot, List<SlotNumber> lost) implements CoordinationResult {
         @Override
         public int type() {
             return 56;
@@ -40,25 +39,7 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
 
         @Override
         public void writeBody(ByteWriter out) {
-            out.putZigzag(token).putVarint(recordCreated);
-        }
-    }
-
-    /**
-     * The result of renewing a session.
-     *
-     * @param lastSlot the shard's last slot; the records of later slots have not been renewed
-     * @param lost the records that no longer exist
-     */
-    record Renewed(int lastSlot, List<SlotVersion> lost) implements CoordinationResult {
-        @Override
-        public int type() {
-            return 57;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
-            SlotVersion.writeAll(out.putVarint(lastSlot), lost);
+            SlotNumber.writeAll(out.putVarint(lastSlot), lost);
         }
     }
 
@@ -66,8 +47,7 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
     static CoordinationResult read(int type, ByteReader in) {
         return switch (type) {
             case 42 -> new Leased(in.getZigzag());
-            case 56 -> new Admitted(in.getZigzag(), in.getVarint());
-            case 57 -> new Renewed(Fields.slot(in), SlotVersion.readAll(in));
+            case 56 -> new Renewed(Fields.slot(in), SlotNumber.readAll(in));
             default -> throw new MalformedMessageException("unknown result type " + type);
         };
     }

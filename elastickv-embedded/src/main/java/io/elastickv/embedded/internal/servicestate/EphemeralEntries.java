@@ -57,7 +57,7 @@ public final class EphemeralEntries {
         if (!(result instanceof CommandResult.Written written)) {
             return result;
         }
-        long created = sessions.open(command.session(), command.slot(), command.ticket());
+        sessions.open(command.session(), command.slot(), command.ticket());
         sessions.put(new StoredTicket(
                 command.session(),
                 command.ticket(),
@@ -66,7 +66,7 @@ public final class EphemeralEntries {
                 written.version(),
                 entries.version(),
                 digest(command.key(), command.value())));
-        return new CoordinationResult.Admitted(written.version(), created);
+        return new CoordinationResult.Leased(written.version());
     }
 
     /** Revokes the tickets of a record whose values have been replaced or deleted. */

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.LeaseCommand;
-import io.elastickv.embedded.internal.command.SlotVersion;
+import io.elastickv.embedded.internal.command.SlotNumber;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
@@ -143,29 +143,33 @@ public final class Leases {
     private CommandResult ifNew(CoordinationCommand command, long session, Ticket ticket, Supplier<CommandResult> add) {
         return sessions.ticket(session, command.slot(), ticket.id()) == null
                 ? add.get()
-                : new CoordinationResult.Admitted(Ticket.ABSENT, 0);
+                : new CoordinationResult.Leased(Ticket.ABSENT);
     }
 
     private CommandResult renew(CoordinationCommand.Renew command) {
-        List<SlotVersion> lost = new ArrayList<>();
-        for (SlotVersion wanted : command.records()) {
-            SessionRecord record = sessions.record(command.session(), wanted.slot());
-            if (record != null && record.createdVersion == wanted.version()) {
-                record.renew(entries);
-                ephemeral.revokeReplaced(record);
-            } else if (wanted.slot() <= entries.lastSlot) {
-                lost.add(wanted);
+        List<SlotNumber> lost = new ArrayList<>();
+        Set<SessionRecord> records = new LinkedHashSet<>();
+        for (SlotNumber ticket : command.tickets()) {
+            SessionRecord record = sessions.record(command.session(), ticket.slot());
+            if (record != null && record.tickets.containsKey(ticket.number())) {
+                records.add(record);
+            } else if (ticket.slot() <= entries.lastSlot) {
+                lost.add(ticket);
             }
+        }
+        for (SessionRecord record : records) {
+            record.renew(entries);
+            ephemeral.revokeReplaced(record);
         }
         return new CoordinationResult.Renewed(entries.lastSlot, lost);
     }
 
     private CommandResult endSession(CoordinationCommand.EndSession command, Function<Command, CommandResult> data) {
-        for (SlotVersion wanted : command.records()) {
+        for (SlotNumber wanted : command.records()) {
             SessionRecord record = sessions.record(command.session(), wanted.slot());
             if (record != null
-                    && (wanted.version() == CoordinationCommand.EndSession.ANY_VERSION
-                            || wanted.version() == record.renewedVersion())) {
+                    && (wanted.number() == CoordinationCommand.EndSession.ANY_VERSION
+                            || wanted.number() == record.renewedVersion())) {
                 end(List.copyOf(record.tickets.values()), data);
             }
         }

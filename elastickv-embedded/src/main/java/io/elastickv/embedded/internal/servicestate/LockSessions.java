@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.servicestate;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
-import io.elastickv.embedded.internal.command.SlotVersion;
+import io.elastickv.embedded.internal.command.SlotNumber;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
@@ -70,15 +70,14 @@ final class LockSessions {
         return record == null ? null : record.tickets.get(id);
     }
 
-    /** Creates or renews the session's record for a new ticket, and returns the version of the record's creation. */
-    long open(long session, int slot, Ticket request) {
+    /** Creates or renews the session's record for a new ticket. */
+    void open(long session, int slot, Ticket request) {
         SessionRecord record = record(session, slot);
         if (record == null) {
-            record = new SessionRecord(session, slot, request.leaseMillis(), entries.version());
+            record = new SessionRecord(session, slot, request.leaseMillis());
             add(record);
         }
         record.renew(entries);
-        return record.createdVersion;
     }
 
     /** Adds or replaces a ticket of a session whose record exists, and notifies the owner if necessary. */
@@ -146,11 +145,11 @@ final class LockSessions {
     List<CoordinationCommand> measure(long nowNanos, long clockMillis, boolean leads) {
         List<CoordinationCommand> commands = new ArrayList<>();
         sessions.forEach((id, session) -> {
-            List<SlotVersion> due = new ArrayList<>();
+            List<SlotNumber> due = new ArrayList<>();
             for (SessionRecord record : session.records.values()) {
                 record.observe(nowNanos, clockMillis);
                 if (leads && record.takeIfDue(nowNanos, clockMillis)) {
-                    due.add(new SlotVersion(record.slot, record.renewedVersion()));
+                    due.add(new SlotNumber(record.slot, record.renewedVersion()));
                 }
             }
             if (!due.isEmpty()) {

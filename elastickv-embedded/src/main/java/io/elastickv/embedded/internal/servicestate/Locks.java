@@ -75,9 +75,9 @@ final class Locks {
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());
         if (refusal != 0) {
-            return new CoordinationResult.Admitted(refusal, 0);
+            return new CoordinationResult.Leased(refusal);
         }
-        long created = sessions.open(command.session(), command.slot(), request);
+        sessions.open(command.session(), command.slot(), request);
         boolean atOnce = free && oldPermits + queue.occupiedPermits() + request.permits() <= request.capacity();
         long position = queue.waiters.isEmpty() ? 1 : queue.waiters.lastKey() + 1;
         StoredTicket ticket = new StoredTicket(
@@ -96,7 +96,7 @@ final class Locks {
             holdersChanged(command.name());
         }
         noteRecheck(queue, old);
-        return new CoordinationResult.Admitted(atOnce ? ticket.number() : Ticket.WAITING, created);
+        return new CoordinationResult.Leased(atOnce ? ticket.number() : Ticket.WAITING);
     }
 
     /** Returns the status code with which a request is refused, or 0 if the request is admitted. */

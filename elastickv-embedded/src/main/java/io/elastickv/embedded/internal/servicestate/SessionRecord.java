@@ -23,7 +23,6 @@ final class SessionRecord implements Writable {
 
     final long session;
     final int slot;
-    final long createdVersion;
     final NavigableMap<Long, StoredTicket> tickets = new TreeMap<>();
     private final long leaseMillis;
     private long renewedVersion;
@@ -33,11 +32,10 @@ final class SessionRecord implements Writable {
     private long dueNanos;
     private boolean seenLate;
 
-    SessionRecord(long session, int slot, long leaseMillis, long createdVersion) {
+    SessionRecord(long session, int slot, long leaseMillis) {
         this.session = session;
         this.slot = slot;
         this.leaseMillis = leaseMillis;
-        this.createdVersion = createdVersion;
     }
 
     byte[] key() {
@@ -92,13 +90,12 @@ final class SessionRecord implements Writable {
 
     @Override
     public void writeTo(ByteWriter out) {
-        out.putLong(session).putVarint(slot).putVarint(leaseMillis).putVarint(createdVersion);
+        out.putLong(session).putVarint(slot).putVarint(leaseMillis);
         out.putVarint(renewedVersion).putVarint(renewedMillis);
     }
 
     static SessionRecord read(ByteReader in) {
-        SessionRecord record =
-                new SessionRecord(in.getLong(), in.getVarint(Integer.MAX_VALUE), in.getVarint(), in.getVarint());
+        SessionRecord record = new SessionRecord(in.getLong(), in.getVarint(Integer.MAX_VALUE), in.getVarint());
         record.renewedVersion = in.getVarint();
         record.renewedMillis = in.getVarint();
         return record;

@@ -7,7 +7,7 @@ import java.util.List;
 /** Sample messages of the locks, which {@link Samples} includes in its lists. */
 final class CoordinationSamples {
     private static final Ticket TICKET = new Ticket(3, 1, 2, 1_000, "n");
-    private static final List<SlotVersion> RECORDS = List.of(new SlotVersion(1, 7), new SlotVersion(300, 8));
+    private static final List<SlotNumber> RECORDS = List.of(new SlotNumber(1, 7), new SlotNumber(300, 8));
     private static final CoordinationAnswer.Holder HOLDER = new CoordinationAnswer.Holder(9, 1, "n", b("v"));
 
     private CoordinationSamples() {}
@@ -22,7 +22,6 @@ final class CoordinationSamples {
                 new CoordinationCommand.PutEphemeral(1, -2, TICKET, b("k"), b("v")),
                 new CoordinationCommand.Settle(1),
                 new CoordinationResult.Leased(-2),
-                new CoordinationResult.Admitted(-2, 7),
                 new CoordinationResult.Renewed(5, RECORDS),
                 new CoordinationQuery.Turn(1, b("l"), -5),
                 new CoordinationQuery.News(1, -2, 0, 5, 7),

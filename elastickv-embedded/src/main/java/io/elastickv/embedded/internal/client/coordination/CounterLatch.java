@@ -11,12 +11,11 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,20 +23,19 @@ import org.jspecify.annotations.Nullable;
  * A latch that stores how often it has been counted down. Each count is an increment, so counts never conflict with
  * each other. Waiting callers watch the counter.
  */
-record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes, long initial)
-        implements DistributedLatch {
+record CounterLatch(Store store, Bytes key, Watch<Bytes, Bytes> changes, long initial) implements DistributedLatch {
     static Bytes keyOf(String name) {
         return Bytes.utf8(new String(ReservedKeys.mapPrefix("ekv.latches"), UTF_8) + name);
     }
 
     @Override
     public long countDown() {
-        return Math.max(0, initial - store.increment(key, 1));
+        return Math.max(0, initial - store.blocking().increment(key, 1));
     }
 
     @Override
     public long count() {
-        return countBy(store);
+        return countBy(store.blocking());
     }
 
     private long countBy(KeyValueStore reader) {
@@ -51,7 +49,7 @@ record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes,
     @Override
     public boolean await(Duration wait) throws InterruptedException {
         long deadlineNanos =
-                System.nanoTime() + Math.max(0, Math.min(TimeUnit.NANOSECONDS.convert(wait), Tickets.FOR_EVER_NANOS));
+                store.nanoTime() + Math.max(0, Math.min(TimeUnit.NANOSECONDS.convert(wait), Tickets.FOR_EVER_NANOS));
         if (isOpenNow()) {
             return true;
         }
@@ -61,19 +59,30 @@ record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes,
                 open.complete(true);
             }
         };
-        try (Watch.Registration ignored = changes.withState().listen(listener, open::completeExceptionally)) {
-            return open.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            return false;
-        } catch (ExecutionException e) {
-            throw new UnavailableException("cannot wait for latch " + key.toUtf8() + ": " + e.getMessage(), e);
+        Consumer<Throwable> onFailure = failure -> open.completeExceptionally(new UnavailableException(
+                "cannot wait for latch " + key.toUtf8() + ": " + failure.getMessage(), failure));
+        Runnable cancelTimer = store.direct().after(Math.max(0, deadlineNanos - store.nanoTime()), () -> {
+            if (store.hasEnded()) {
+                onFailure.accept(new UnavailableException("the node is closed or has stopped serving"));
+            }
+            open.complete(false);
+        });
+        try (Watch.Registration ignored = changes.withState().listen(listener, onFailure::accept)) {
+            return store.await(false, here -> open);
+        } catch (UnavailableException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            throw e;
+        } finally {
+            cancelTimer.run();
         }
     }
 
     /** Reads the count even if the waiting time is very short. During an outage, the watch takes over the waiting. */
     private boolean isOpenNow() {
         try {
-            return countBy(store.withTimeout(Duration.ofNanos(Tickets.ROUND_NANOS))) == 0;
+            return countBy(store.blocking().withTimeout(Duration.ofNanos(Tickets.ROUND_NANOS))) == 0;
         } catch (UnavailableException | OverloadedException e) {
             return false;
         }
@@ -81,6 +90,6 @@ record CounterLatch(KeyValueStore store, Bytes key, Watch<Bytes, Bytes> changes,
 
     @Override
     public void reset() {
-        store.delete(key);
+        store.blocking().delete(key);
     }
 }

@@ -6,23 +6,20 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationResult;
-import io.elastickv.embedded.internal.command.SlotVersion;
+import io.elastickv.embedded.internal.command.SlotNumber;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The lease that covers all tickets of this node with one lease duration (ADR 0032). The session renews its tickets
@@ -63,8 +60,8 @@ final class LockSession {
     private final class SessionClaim extends Claim {
         final int slot;
 
-        /** The version at which the session's record in the slot was created, or 0 until the ticket is admitted. */
-        long recordCreated;
+        /** Whether the shard has added the ticket. */
+        boolean admitted;
 
         SessionClaim(Ticket ticket, int slot, String description) {
             super(LockSession.this.store, ticket, description);
@@ -85,7 +82,7 @@ final class LockSession {
 
         @Override
         void gone() {
-            if (claims.remove(ticket.id(), this) && recordCreated != 0) {
+            if (claims.remove(ticket.id(), this) && admitted) {
                 polls.remove(slot);
             }
             super.gone();
@@ -110,13 +107,13 @@ final class LockSession {
         claims.put(ticket.id(), claim);
         tickWithin(Claim.renewalPauseNanos(leaseNanos, store.nanoTime()));
         Futures.consume(
-                store.write(command.slot(), command, bytes).thenApply(CoordinationResult.Admitted.class::cast),
-                admitted -> {
-                    if (admitted.recordCreated() != 0 && claims.containsKey(ticket.id())) {
-                        claim.recordCreated = admitted.recordCreated();
+                store.write(command.slot(), command, bytes).thenApply(CoordinationResult.Leased.class::cast),
+                answer -> {
+                    if (answer.token() >= Ticket.WAITING && claims.containsKey(ticket.id())) {
+                        claim.admitted = true;
                         polls.add(claim.slot);
                     }
-                    claim.onAnswer(admitted.token());
+                    claim.onAnswer(answer.token());
                 },
                 claim::onRequestFailed);
         return claim;
@@ -157,22 +154,21 @@ final class LockSession {
         }
         long nowNanos = store.nanoTime();
         long pauseNanos = Claim.renewalPauseNanos(leaseNanos, nowNanos);
-        NavigableMap<SlotVersion, List<SessionClaim>> due = new TreeMap<>();
+        NavigableSet<SlotNumber> due = new TreeSet<>();
         for (SessionClaim claim : List.copyOf(claims.values())) {
-            if (claim.recordCreated == 0 || claim.releaseIfExpired()) {
+            if (!claim.admitted || claim.releaseIfExpired()) {
                 continue;
             }
             if (claim.token() != 0) {
                 pauseNanos = Math.min(pauseNanos, claim.leftNanos());
             }
             if (nowNanos - claim.renewedNanos() >= leaseNanos / 16) {
-                due.computeIfAbsent(new SlotVersion(claim.slot, claim.recordCreated), record -> new ArrayList<>())
-                        .add(claim);
+                due.add(new SlotNumber(claim.slot, claim.ticket.id()));
             }
         }
         tickWithin(Math.max(MIN_TICK_NANOS, pauseNanos));
-        for (List<SlotVersion> records : byShard(due.navigableKeySet())) {
-            Futures.consume(sendAll(records, part -> renew(part, due)), done -> {}, failure -> {
+        for (List<SlotNumber> tickets : byShard(due)) {
+            Futures.consume(sendAll(tickets, this::renew), done -> {}, failure -> {
                 if (!claims.isEmpty()) {
                     tickWithin(Claim.RETRY_NANOS);
                 }
@@ -180,32 +176,31 @@ final class LockSession {
         }
     }
 
-    private CompletableFuture<Integer> renew(List<SlotVersion> records, Map<SlotVersion, List<SessionClaim>> covered) {
+    private CompletableFuture<Integer> renew(List<SlotNumber> tickets) {
         long sentNanos = store.nanoTime();
-        return store.write(new CoordinationCommand.Renew(records.get(0).slot(), id, records))
+        return store.write(new CoordinationCommand.Renew(tickets.get(0).slot(), id, tickets))
                 .thenApply(result -> {
                     CoordinationResult.Renewed renewed = (CoordinationResult.Renewed) result;
-                    Set<SlotVersion> lost = new HashSet<>(renewed.lost());
-                    for (SlotVersion record : records) {
-                        List<SessionClaim> ofRecord = covered.getOrDefault(record, List.of());
-                        if (lost.contains(record)) {
-                            ofRecord.forEach(SessionClaim::gone);
-                        } else if (record.slot() <= renewed.lastSlot()) {
-                            ofRecord.forEach(claim -> claim.renewed(sentNanos));
-                        }
-                    }
+                    claimsOf(renewed.lost()).forEach(SessionClaim::gone);
+                    claimsOf(tickets)
+                            .filter(claim -> claim.slot <= renewed.lastSlot())
+                            .forEach(claim -> claim.renewed(sentNanos));
                     return renewed.lastSlot();
                 });
     }
 
-    /** Groups records by the shards that own their slots, as far as this node knows the shards. */
-    private List<List<SlotVersion>> byShard(NavigableSet<SlotVersion> records) {
-        List<List<SlotVersion>> groups = new ArrayList<>();
-        if (!records.isEmpty()) {
+    private Stream<SessionClaim> claimsOf(List<SlotNumber> tickets) {
+        return tickets.stream().flatMap(ticket -> Stream.ofNullable(claims.get(ticket.number())));
+    }
+
+    /** Groups items by the shards that own their slots, as far as this node knows the shards. */
+    private List<List<SlotNumber>> byShard(NavigableSet<SlotNumber> items) {
+        List<List<SlotNumber>> groups = new ArrayList<>();
+        if (!items.isEmpty()) {
             for (SlotRange slots :
-                    store.byOwner(records.first().slot(), records.last().slot())) {
-                Collection<SlotVersion> group =
-                        records.subSet(new SlotVersion(slots.first(), 0), new SlotVersion(slots.last() + 1, 0));
+                    store.byOwner(items.first().slot(), items.last().slot())) {
+                Collection<SlotNumber> group =
+                        items.subSet(new SlotNumber(slots.first(), 0), new SlotNumber(slots.last() + 1, 0));
                 if (!group.isEmpty()) {
                     groups.add(List.copyOf(group));
                 }
@@ -215,29 +210,26 @@ final class LockSession {
     }
 
     /**
-     * Sends a command for sorted records, and further commands for the records that a split has moved elsewhere.
+     * Sends a command for sorted items, and further commands for the items that a split has moved elsewhere.
      *
      * @param send sends one command and returns the last slot of the shard that applied the command
      */
     private static CompletableFuture<Boolean> sendAll(
-            List<SlotVersion> records, Function<List<SlotVersion>, CompletableFuture<Integer>> send) {
-        if (records.isEmpty()) {
+            List<SlotNumber> items, Function<List<SlotNumber>, CompletableFuture<Integer>> send) {
+        if (items.isEmpty()) {
             return CompletableFuture.completedFuture(true);
         }
-        return send.apply(records)
+        return send.apply(items)
                 .thenCompose(lastSlot -> sendAll(
-                        records.stream()
-                                .filter(record -> record.slot() > lastSlot)
-                                .toList(),
-                        send));
+                        items.stream().filter(item -> item.slot() > lastSlot).toList(), send));
     }
 
     /** Ends all tickets with one command per shard. The future completes when the shards have answered. */
     CompletableFuture<?> close() {
-        NavigableSet<SlotVersion> records = new TreeSet<>();
+        NavigableSet<SlotNumber> records = new TreeSet<>();
         List<CompletableFuture<Boolean>> pending = new ArrayList<>();
         for (SessionClaim claim : List.copyOf(claims.values())) {
-            records.add(new SlotVersion(claim.slot, CoordinationCommand.EndSession.ANY_VERSION));
+            records.add(new SlotNumber(claim.slot, CoordinationCommand.EndSession.ANY_VERSION));
             if (claim.answered.isDone()) {
                 claim.gone();
             } else {
@@ -249,7 +241,7 @@ final class LockSession {
         return Futures.all(pending.stream());
     }
 
-    private CompletableFuture<Integer> end(List<SlotVersion> records) {
+    private CompletableFuture<Integer> end(List<SlotNumber> records) {
         return store.write(new CoordinationCommand.EndSession(records.get(0).slot(), id, records))
                 .thenApply(result -> ((CommandResult.Covered) result).lastSlot());
     }

@@ -193,7 +193,7 @@ public final class NodeCoordination {
                 throw new IllegalArgumentException("count = " + count + ": must not be negative");
             }
             Bytes key = CounterLatch.keyOf(name);
-            return new CounterLatch(store.blocking(), key, watches.apply(key), count);
+            return new CounterLatch(store, key, watches.apply(key), count);
         }
 
         @Override

@@ -23,7 +23,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -66,7 +65,7 @@ final class Eviction {
         this.maxEntries = bound.maxEntries();
         this.keptEntries = maxEntries - maxEntries / 10;
         this.lock = ("ekv.eviction:" + bound.map()).getBytes(UTF_8);
-        this.ticket = new Ticket(UUID.randomUUID().getLeastSignificantBits(), 1, 1, LEASE_MILLIS, node);
+        this.ticket = new Ticket(store.scheduler().randomId(), 1, 1, LEASE_MILLIS, node);
     }
 
     /**
@@ -176,7 +175,7 @@ final class Eviction {
         return pages.sum(
                 slots,
                 Detail.KEYS,
-                page -> System.nanoTime() - renewedNanos < RENEWAL_NANOS
+                page -> store.nanoTime() - renewedNanos < RENEWAL_NANOS
                         ? action.apply(page)
                         : acquire(LeaseCommand.Action.RENEW)
                                 .thenCompose(
@@ -184,7 +183,7 @@ final class Eviction {
     }
 
     private CompletableFuture<Boolean> acquire(LeaseCommand.Action action) {
-        long sentNanos = System.nanoTime();
+        long sentNanos = store.nanoTime();
         return send(action).thenApply(result -> {
             boolean held = ((CoordinationResult.Leased) result).token() > 0;
             if (held) {

@@ -135,9 +135,9 @@ final class SizeKeeper {
             counting = true;
             countedWrites = uncounted;
         }
-        long beganNanos = System.nanoTime();
+        long beganNanos = store.nanoTime();
         CompletableFuture<Outcome> outcome = eviction.measure().thenCompose(size -> {
-            long tookNanos = System.nanoTime() - beganNanos;
+            long tookNanos = store.nanoTime() - beganNanos;
             return (size <= maxEntries ? CompletableFuture.completedFuture(0L) : eviction.run())
                     .thenApply(removed -> new Outcome(size, removed, tookNanos));
         });
