@@ -67,7 +67,7 @@ record CounterLatch(Store store, Bytes key, Watch<Bytes, Bytes> changes, long in
             }
             open.complete(false);
         });
-        try (Watch.Registration ignored = changes.withState().listen(listener, onFailure::accept)) {
+        try (Watch.Registration ignored = changes.withState().listen(listener, onFailure)) {
             return store.await(false, here -> open);
         } catch (UnavailableException e) {
             if (Thread.interrupted()) {

@@ -71,8 +71,11 @@ record Grants(Store store, Tickets tickets) {
     private CompletableFuture<Claim> send(Bytes key, Bytes value, Duration lease) {
         byte[] keyBytes = ApiMapping.checkKey(key);
         byte[] valueBytes = ApiMapping.checkValue(value);
+        long deadlineNanos = store.deadlineNanos();
         return SessionSupport.await(tickets.store)
-                .thenApplyAsync(active -> tickets.putEphemeral(keyBytes, valueBytes, lease), tickets.store::callback);
+                .thenApplyAsync(
+                        active -> tickets.putEphemeral(keyBytes, valueBytes, lease, deadlineNanos),
+                        tickets.store::callback);
     }
 
     private CompletableFuture<EphemeralEntry> entryOf(Bytes key, CompletableFuture<Claim> sent) {

@@ -102,12 +102,14 @@ final class LockSession {
      *
      * @param bytes the size with which the command counts against the node's limit for requests in flight
      */
-    Claim add(CoordinationCommand command, int bytes, Ticket ticket, String description) {
+    Claim add(CoordinationCommand command, int bytes, long deadlineNanos, Ticket ticket, String description) {
         SessionClaim claim = new SessionClaim(ticket, command.slot(), description);
         claims.put(ticket.id(), claim);
         tickWithin(Claim.renewalPauseNanos(leaseNanos, store.nanoTime()));
         Futures.consume(
-                store.write(command.slot(), command, bytes).thenApply(CoordinationResult.Leased.class::cast),
+                store.until(deadlineNanos)
+                        .write(command.slot(), command, bytes)
+                        .thenApply(CoordinationResult.Leased.class::cast),
                 answer -> {
                     if (answer.token() >= Ticket.WAITING && claims.containsKey(ticket.id())) {
                         claim.admitted = true;

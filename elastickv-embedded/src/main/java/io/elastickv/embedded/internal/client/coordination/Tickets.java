@@ -79,7 +79,7 @@ final class Tickets {
             Ticket ticket = wanted.ticket(session.nextTicketId(), node);
             CoordinationCommand acquire = new CoordinationCommand.Acquire(
                     wanted.slot(), session.id, ticket, wanted.encodedName(), waits, UnsafeBytes.array(wanted.value()));
-            return session.add(acquire, Router.ALWAYS_ADMITTED, ticket, wanted.description());
+            return session.add(acquire, Router.ALWAYS_ADMITTED, store.deadlineNanos(), ticket, wanted.description());
         }
         OwnLeaseClaim claim =
                 new OwnLeaseClaim(store, wanted.ticket(store.scheduler().randomId() | 1, node), wanted);
@@ -90,13 +90,14 @@ final class Tickets {
     }
 
     /** Writes an ephemeral entry. Cluster version 3 must be active. */
-    Claim putEphemeral(byte[] key, byte[] value, Duration lease) {
+    Claim putEphemeral(byte[] key, byte[] value, Duration lease, long deadlineNanos) {
         checkRoom();
         LockSession session = session(lease);
         Ticket ticket = new Ticket(session.nextTicketId(), 0, 0, lease.toMillis(), node);
         return session.add(
                 new CoordinationCommand.PutEphemeral(KeySlot.of(key), session.id, ticket, key, value),
                 key.length + value.length,
+                deadlineNanos,
                 ticket,
                 "an ephemeral entry");
     }

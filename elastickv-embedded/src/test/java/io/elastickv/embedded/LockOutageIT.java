@@ -1,0 +1,36 @@
+package io.elastickv.embedded;
+
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Coordination;
+import io.elastickv.api.Grant;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests a lock whose shard has no majority for longer than the request timeout. */
+@Timeout(120)
+final class LockOutageIT {
+    @Test
+    void aReleaseDuringAnOutageIsRepeated() throws Exception {
+        try (LocalCluster pair = LocalCluster.builder()
+                .nodes(2)
+                .shards(1)
+                .requestTimeout(Duration.ofSeconds(1))
+                .startAndAwaitReady()) {
+            int leader = pair.awaitLeaderOf(Bytes.utf8("nightly"));
+            Coordination follower = pair.node(1 - leader).coordination().withLease(Duration.ofHours(1));
+            await().atMost(ServicesFixture.PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> follower.leader("nightly").isEmpty());
+            Grant grant = follower.mutex("nightly").acquire();
+            pair.isolate(leader);
+            grant.close();
+            pair.heal();
+            await().atMost(ServicesFixture.PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> follower.holder("nightly").isEmpty());
+        }
+    }
+}
