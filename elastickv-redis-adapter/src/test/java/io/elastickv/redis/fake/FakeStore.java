@@ -14,10 +14,12 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.Limits;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.MultiPutResult;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -37,8 +40,14 @@ final class FakeStore implements AsyncKeyValueStore {
 
     private final FakeCluster cluster;
     private final FakeData data;
+    private final Duration timeout;
 
     FakeStore(FakeCluster cluster) {
+        this(cluster, Duration.ofSeconds(10));
+    }
+
+    private FakeStore(FakeCluster cluster, Duration timeout) {
+        this.timeout = timeout;
         this.cluster = cluster;
         this.data = cluster.data();
     }
@@ -54,7 +63,27 @@ final class FakeStore implements AsyncKeyValueStore {
 
     @Override
     public AsyncKeyValueStore withTimeout(Duration timeout) {
-        return this;
+        return new FakeStore(cluster, timeout);
+    }
+
+    /** The read of the declared keys and the commit count as one operation each. */
+    @Override
+    public <T> CompletableFuture<T> transact(Collection<Bytes> keys, Function<Transaction, T> body) {
+        return attempt(keys, body, System.nanoTime() + timeout.toNanos());
+    }
+
+    private <T> CompletableFuture<T> attempt(
+            Collection<Bytes> keys, Function<Transaction, T> body, long deadlineNanos) {
+        if (System.nanoTime() - deadlineNanos > 0) {
+            return CompletableFuture.failedFuture(new OverloadedException("too many conflicts", Duration.ofMillis(50)));
+        }
+        return run(() -> new FakeTransaction(data, keys)).thenComposeAsync(transaction -> {
+            CompletableFuture<T> result = CompletableFuture.completedFuture(body.apply(transaction));
+            return transaction.needsCommit()
+                    ? run(transaction::commit)
+                            .thenCompose(applied -> applied ? result : attempt(keys, body, deadlineNanos))
+                    : result;
+        });
     }
 
     @Override

@@ -8,15 +8,15 @@ public final class Commands {
     /** Returns a new command table whose handlers operate on {@code server}. */
     public static CommandTable table(Server server) {
         CommandTable table = new CommandTable();
-        Retry retry = new Retry(server.timeout());
+        AtomicCommands atomic = new AtomicCommands(server.clock());
         new ConnectionCommands(server).define(table);
         new ClientCommands(server).define(table);
         new StringCommands(server).define(table);
-        new RangeCommands(retry).define(table);
-        new NumberCommands(retry).define(table);
-        new KeyCommands(retry).define(table);
-        new ExpiryCommands(server, retry).define(table);
-        new TransactionCommands(server, retry).define(table);
+        new RangeCommands(atomic).define(table);
+        new NumberCommands(atomic).define(table);
+        new KeyCommands(atomic).define(table);
+        new ExpiryCommands(server, atomic).define(table);
+        new TransactionCommands(server).define(table);
         ScriptCommands.define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);

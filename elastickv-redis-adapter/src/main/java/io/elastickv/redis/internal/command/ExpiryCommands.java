@@ -1,18 +1,13 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.AsyncKeyValueStore;
-import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.KeyInfo;
-import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /** Implements the commands that set, read and remove the expiry of a key. */
@@ -22,11 +17,11 @@ final class ExpiryCommands {
     private static final long NO_EXPIRY = -1;
 
     private final Server server;
-    private final Retry retry;
+    private final AtomicCommands atomic;
 
-    ExpiryCommands(Server server, Retry retry) {
+    ExpiryCommands(Server server, AtomicCommands atomic) {
         this.server = server;
-        this.retry = retry;
+        this.atomic = atomic;
     }
 
     void define(CommandTable table) {
@@ -144,7 +139,12 @@ final class ExpiryCommands {
         Bytes key = call.bytes(1);
         Expiry expiry = expiry(call.integer(2), name, inSeconds, absolute);
         if (xx && lt) {
-            call.reply(retry.untilDone(call.store(), key, () -> ifAnyAndEarlier(call.store(), key, expiry)));
+            // The store has no single condition for this combination.
+            atomic.run(
+                    call,
+                    List.of(key),
+                    overlay -> Reply.integer(
+                            overlay.expire(key, expiry, ExpiryCondition.IF_ANY, ExpiryCondition.IF_EARLIER)));
             return;
         }
         // The option GT (only if the new expiry is later) already implies XX (only if the key has an expiry), because a
@@ -171,34 +171,5 @@ final class ExpiryCommands {
             return Expiry.at(Instant.ofEpochMilli(1));
         }
         return absolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));
-    }
-
-    /**
-     * Implements the combined options {@code XX LT}, which change the expiry only if the key has an expiry and the new
-     * expiry is earlier. The store has no such condition. This method therefore reads the key's expiry first, and then
-     * changes the expiry only if the key has not changed since that read.
-     */
-    private CompletableFuture<Optional<Reply>> ifAnyAndEarlier(AsyncKeyValueStore store, Bytes key, Expiry expiry) {
-        return store.metadata(key).thenCompose(found -> {
-            if (found.isEmpty() || found.get().timeToLive().isEmpty() || !earlier(expiry, found.get())) {
-                return CompletableFuture.completedFuture(Optional.of(Replies.ZERO));
-            }
-            Batch batch = Batch.builder()
-                    .require(key, Condition.unchanged(found.get()))
-                    .expire(key, expiry)
-                    .build();
-            return store.execute(batch)
-                    .thenApply(result -> result.applied() ? Optional.of(Replies.ONE) : Optional.<Reply>empty());
-        });
-    }
-
-    private static boolean earlier(Expiry expiry, KeyInfo info) {
-        if (expiry instanceof Expiry.After after) {
-            return info.timeToLive().isPresent()
-                    && after.duration().compareTo(info.timeToLive().get()) < 0;
-        }
-        return expiry instanceof Expiry.At at
-                && info.expiresAt().isPresent()
-                && at.instant().isBefore(info.expiresAt().get());
     }
 }

@@ -1,17 +1,10 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.AsyncKeyValueStore;
-import io.elastickv.api.Batch;
-import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
-import io.elastickv.api.Expiry;
-import io.elastickv.api.PutOptions;
-import io.elastickv.api.VersionedValue;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.LinkedHashSet;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,10 +19,10 @@ final class KeyCommands {
      */
     private static final int DATABASES = 16;
 
-    private final Retry retry;
+    private final AtomicCommands atomic;
 
-    KeyCommands(Retry retry) {
-        this.retry = retry;
+    KeyCommands(AtomicCommands atomic) {
+        this.atomic = atomic;
     }
 
     void define(CommandTable table) {
@@ -136,21 +129,17 @@ final class KeyCommands {
             });
             return;
         }
-        call.reply(retry.untilDone(
-                call.store(),
-                from,
-                () -> readBoth(call.store(), from, to, !overwrite).thenCompose(read -> {
-                    Optional<VersionedValue> source = read.results().get(0).previous();
-                    if (source.isEmpty()) {
-                        throw noSuchKey();
-                    }
-                    if (!overwrite && read.results().get(1).previous().isPresent()) {
-                        return CompletableFuture.completedFuture(Optional.of(Replies.ZERO));
-                    }
-                    return transfer(call.store(), from, source.get(), to, overwrite, true)
-                            .thenApply(done ->
-                                    done ? Optional.of(overwrite ? Replies.OK : Replies.ONE) : Optional.empty());
-                })));
+        atomic.run(call, overwrite ? List.of(from) : List.of(from, to), overlay -> {
+            if (overlay.get(from).isEmpty()) {
+                throw noSuchKey();
+            }
+            if (!overwrite && overlay.exists(to)) {
+                return Replies.ZERO;
+            }
+            overlay.copy(from, to);
+            overlay.delete(from);
+            return overwrite ? Replies.OK : Replies.ONE;
+        });
     }
 
     private void copy(Call call) {
@@ -170,45 +159,13 @@ final class KeyCommands {
             throw new CommandException("ERR source and destination objects are the same");
         }
         boolean overwrite = replace;
-        call.reply(retry.untilDone(
-                call.store(),
-                to,
-                () -> readBoth(call.store(), from, to, !overwrite).thenCompose(read -> {
-                    Optional<VersionedValue> source = read.results().get(0).previous();
-                    if (source.isEmpty()
-                            || (!overwrite && read.results().get(1).previous().isPresent())) {
-                        return CompletableFuture.completedFuture(Optional.of(Replies.ZERO));
-                    }
-                    return transfer(call.store(), from, source.get(), to, overwrite, false)
-                            .thenApply(done -> done ? Optional.of(Replies.ONE) : Optional.empty());
-                })));
-    }
-
-    /**
-     * Writes {@code source}, a value that was read from the key {@code from}, to the key {@code to}. Nothing is written
-     * if the key {@code from} has changed since that read.
-     */
-    private static CompletableFuture<Boolean> transfer(
-            AsyncKeyValueStore store, Bytes from, VersionedValue source, Bytes to, boolean overwrite, boolean delete) {
-        Batch.Builder batch = Batch.builder().require(from, Condition.unchanged(source));
-        if (!overwrite) {
-            batch.require(to, Condition.absent());
-        }
-        batch.put(to, source.value(), PutOptions.defaults().expiry(expiryOf(source)));
-        if (delete) {
-            batch.delete(from);
-        }
-        return store.execute(batch.build()).thenApply(BatchResult::applied);
-    }
-
-    private CompletableFuture<BatchResult> readBoth(
-            AsyncKeyValueStore store, Bytes first, Bytes second, boolean secondToo) {
-        Batch.Builder batch = Batch.builder().get(first);
-        return store.execute((secondToo ? batch.get(second) : batch).build());
-    }
-
-    private static Expiry expiryOf(VersionedValue value) {
-        return value.expiresAt().map(Expiry::at).orElse(Expiry.never());
+        atomic.run(call, overwrite ? List.of(from) : List.of(from, to), overlay -> {
+            if (overlay.get(from).isEmpty() || (!overwrite && overlay.exists(to))) {
+                return Replies.ZERO;
+            }
+            overlay.copy(from, to);
+            return Replies.ONE;
+        });
     }
 
     private static void checkDatabase(long database) {

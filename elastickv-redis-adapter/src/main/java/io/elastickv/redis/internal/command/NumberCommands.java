@@ -3,22 +3,19 @@ package io.elastickv.redis.internal.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
-import java.util.Optional;
 
 /** Implements the commands that increment and decrement numeric values. */
 final class NumberCommands {
 
-    private final Retry retry;
+    private final AtomicCommands atomic;
 
-    NumberCommands(Retry retry) {
-        this.retry = retry;
+    NumberCommands(AtomicCommands atomic) {
+        this.atomic = atomic;
     }
 
     void define(CommandTable table) {
@@ -94,22 +91,14 @@ final class NumberCommands {
 
     private void addFloat(Call call) {
         Bytes key = call.bytes(1);
-        call.reply(retry.untilDone(
-                call.store(),
-                key,
-                () -> call.store().get(key).thenCompose(found -> {
-                    LongDouble old = LongDouble.ZERO;
-                    Condition unchanged = Condition.absent();
-                    if (found.isPresent()) {
-                        old = LongDouble.parse(UnsafeBytes.array(found.get().value()));
-                        unchanged = Condition.versionIs(found.get().version());
-                    }
-                    LongDouble increment = LongDouble.parse(call.raw(2));
-                    byte[] sum = old.plus(increment).toString().getBytes(ISO_8859_1);
-                    PutOptions options = PutOptions.defaults().when(unchanged).expiry(Expiry.keep());
-                    return call.store()
-                            .put(key, UnsafeBytes.wrap(sum), options)
-                            .thenApply(result -> result.applied() ? Optional.of(Reply.bulk(sum)) : Optional.empty());
-                })));
+        byte[] increment = call.raw(2);
+        atomic.run(call, List.of(key), overlay -> {
+            LongDouble old = overlay.get(key)
+                    .map(value -> LongDouble.parse(UnsafeBytes.array(value)))
+                    .orElse(LongDouble.ZERO);
+            byte[] sum = old.plus(LongDouble.parse(increment)).toString().getBytes(ISO_8859_1);
+            overlay.put(key, UnsafeBytes.wrap(sum), Expiry.keep());
+            return Reply.bulk(sum);
+        });
     }
 }

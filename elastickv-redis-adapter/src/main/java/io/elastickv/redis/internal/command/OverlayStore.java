@@ -7,6 +7,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MultiGetResult;
@@ -15,12 +17,12 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,15 +32,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Presents an {@link Overlay} to command handlers as a store. Every returned future is already complete. Operations on
- * the whole store are not supported.
+ * the whole store and comparisons of versions or values are not supported. A returned value has neither a version nor
+ * an expiry time, because commands that need the expiry read the metadata.
  */
-final class OverlayStore implements AsyncKeyValueStore {
-
-    private final Overlay overlay;
-
-    OverlayStore(Overlay overlay) {
-        this.overlay = overlay;
-    }
+record OverlayStore(Overlay overlay) implements AsyncKeyValueStore {
 
     private static <T> CompletableFuture<T> done(Supplier<T> operation) {
         try {
@@ -48,13 +45,50 @@ final class OverlayStore implements AsyncKeyValueStore {
         }
     }
 
-    private static UnsupportedOperationException wholeStore() {
-        return new UnsupportedOperationException("Operations on the whole store are not supported in a transaction");
+    private static UnsupportedOperationException unsupported() {
+        return new UnsupportedOperationException("This operation is not supported in a transaction");
+    }
+
+    private Optional<VersionedValue> read(Bytes key) {
+        return overlay.get(key).map(value -> new VersionedValue(value, 0, Optional.empty()));
+    }
+
+    private boolean holds(Bytes key, Condition condition) {
+        if (condition instanceof Condition.Absent || condition instanceof Condition.Present) {
+            return overlay.exists(key) == (condition instanceof Condition.Present);
+        }
+        if (condition instanceof Condition.Always) {
+            return true;
+        }
+        throw unsupported();
+    }
+
+    private WriteResult write(Bytes key, Bytes value, PutOptions options) {
+        Optional<VersionedValue> previous = options.returnsPrevious() ? read(key) : Optional.empty();
+        boolean applied = holds(key, options.condition());
+        if (applied) {
+            overlay.put(key, value, options.expiry());
+        }
+        return new WriteResult(applied, 0, previous);
+    }
+
+    private WriteResult run(Batch.Action action) {
+        if (action instanceof Batch.Put put) {
+            return write(put.key(), put.value(), put.options());
+        }
+        if (action instanceof Batch.Expire expire) {
+            return new WriteResult(overlay.expire(action.key(), expire.expiry()), 0, Optional.empty());
+        }
+        if (action instanceof Batch.Get) {
+            Optional<VersionedValue> found = read(action.key());
+            return new WriteResult(found.isPresent(), 0, found);
+        }
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<Optional<VersionedValue>> get(Bytes key) {
-        return done(() -> overlay.get(key));
+        return done(() -> read(key));
     }
 
     @Override
@@ -71,69 +105,78 @@ final class OverlayStore implements AsyncKeyValueStore {
     @Override
     public CompletableFuture<MultiGetResult> getAll(Collection<Bytes> keys) {
         return done(() -> {
-            overlay.ensureRead(keys, true);
             Map<Bytes, VersionedValue> values = new LinkedHashMap<>();
-            keys.forEach(key -> overlay.get(key).ifPresent(value -> values.put(key, value)));
+            keys.forEach(key -> read(key).ifPresent(value -> values.put(key, value)));
             return new MultiGetResult(values, true);
         });
     }
 
     @Override
     public CompletableFuture<Long> put(Bytes key, Bytes value) {
-        return done(() -> overlay.put(key, value, PutOptions.defaults()).version());
+        return done(() -> write(key, value, PutOptions.defaults()).version());
     }
 
     @Override
     public CompletableFuture<WriteResult> put(Bytes key, Bytes value, PutOptions options) {
-        return done(() -> overlay.put(key, value, options));
+        return done(() -> write(key, value, options));
     }
 
     @Override
     public CompletableFuture<Boolean> putIfAbsent(Bytes key, Bytes value) {
         PutOptions options = PutOptions.defaults().when(Condition.absent());
-        return done(() -> overlay.put(key, value, options).applied());
+        return done(() -> write(key, value, options).applied());
     }
 
     @Override
     public CompletableFuture<Optional<VersionedValue>> getAndPut(Bytes key, Bytes value) {
         PutOptions options = PutOptions.defaults().returnPrevious();
-        return done(() -> overlay.put(key, value, options).previous());
+        return done(() -> write(key, value, options).previous());
     }
 
     @Override
     public CompletableFuture<WriteResult> compareAndSet(Bytes key, long expectedVersion, Bytes value) {
-        Condition expected = expectedVersion == 0 ? Condition.absent() : Condition.versionIs(expectedVersion);
-        return put(key, value, PutOptions.defaults().when(expected).expiry(Expiry.keep()));
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<WriteResult> compareAndSet(Bytes key, Bytes expectedValue, Bytes value) {
-        Condition expected = Condition.valueIs(expectedValue);
-        return put(key, value, PutOptions.defaults().when(expected).expiry(Expiry.keep()));
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<Boolean> delete(Bytes key) {
-        return done(() -> overlay.delete(key, Condition.always()).applied());
+        return done(() -> overlay.delete(key));
     }
 
     @Override
     public CompletableFuture<WriteResult> delete(Bytes key, Condition condition) {
-        return done(() -> overlay.delete(key, condition));
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<Optional<VersionedValue>> getAndDelete(Bytes key) {
         return done(() -> {
-            Optional<VersionedValue> found = overlay.get(key);
-            overlay.delete(key, Condition.always());
+            Optional<VersionedValue> found = read(key);
+            overlay.delete(key);
             return found;
         });
     }
 
     @Override
     public CompletableFuture<Long> increment(Bytes key, long delta) {
-        return done(() -> overlay.increment(key, delta));
+        return done(() -> {
+            Optional<Bytes> present = overlay.get(key);
+            long[] value = new long[1];
+            if (present.isPresent() && !Ascii.parseLong(UnsafeBytes.array(present.get()), value)) {
+                throw new InvalidRequestException(Reason.NOT_AN_INTEGER, "not a decimal 64-bit integer");
+            }
+            long sum = value[0] + delta;
+            if (((value[0] ^ sum) & (delta ^ sum)) < 0) {
+                throw new InvalidRequestException(Reason.INTEGER_OVERFLOW, "adding " + delta + " would overflow");
+            }
+            overlay.put(key, Bytes.utf8(Long.toString(sum)), Expiry.keep());
+            return sum;
+        });
     }
 
     @Override
@@ -155,31 +198,26 @@ final class OverlayStore implements AsyncKeyValueStore {
     @Override
     public CompletableFuture<MultiPutResult> putAll(Map<Bytes, Bytes> entries) {
         return done(() -> {
-            entries.forEach((key, value) -> overlay.put(key, value, PutOptions.defaults()));
+            entries.forEach((key, value) -> overlay.put(key, value, Expiry.never()));
             return new MultiPutResult(true, entries.size());
         });
     }
 
     @Override
     public CompletableFuture<Long> deleteAll(Collection<Bytes> keys) {
-        return done(() -> {
-            overlay.ensureRead(keys, false);
-            return new LinkedHashSet<>(keys)
-                    .stream()
-                            .filter(key ->
-                                    overlay.delete(key, Condition.always()).applied())
-                            .count();
-        });
+        return done(() -> keys.stream().filter(overlay::delete).count());
     }
 
     @Override
     public CompletableFuture<BatchResult> execute(Batch batch) {
-        return done(() -> overlay.execute(batch));
+        return done(() -> batch.requirements().stream().allMatch(each -> holds(each.key(), each.condition()))
+                ? new BatchResult(true, batch.actions().stream().map(this::run).toList())
+                : new BatchResult(false, List.of()));
     }
 
     @Override
     public KeyValueStore blocking() {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Override
@@ -189,33 +227,33 @@ final class OverlayStore implements AsyncKeyValueStore {
 
     @Override
     public CompletableFuture<ScanPage> scan(ScanCursor cursor, int limit) {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<Long> size() {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Deprecated
     @Override
     public CompletableFuture<Long> sizeOfSlot(int slot) {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Deprecated
     @Override
     public CompletableFuture<List<Bytes>> keysOfSlot(int slot, int limit) {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<Optional<Bytes>> randomKey() {
-        throw wholeStore();
+        throw unsupported();
     }
 
     @Override
     public CompletableFuture<@Nullable Void> clear() {
-        throw wholeStore();
+        throw unsupported();
     }
 }

@@ -1,14 +1,12 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyInfo;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.Arrays;
-import java.util.Optional;
+import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** Implements the commands that read or write part of a value, such as {@code GETRANGE} and {@code APPEND}. */
@@ -16,10 +14,10 @@ final class RangeCommands {
 
     private static final byte[] NOTHING = new byte[0];
 
-    private final Retry retry;
+    private final AtomicCommands atomic;
 
-    RangeCommands(Retry retry) {
-        this.retry = retry;
+    RangeCommands(AtomicCommands atomic) {
+        this.atomic = atomic;
     }
 
     void define(CommandTable table) {
@@ -88,22 +86,12 @@ final class RangeCommands {
      */
     private void change(Call call, UnaryOperator<byte[]> function) {
         Bytes key = call.bytes(1);
-        call.reply(retry.untilDone(
-                call.store(),
-                key,
-                () -> call.store().get(key).thenCompose(found -> {
-                    byte[] old =
-                            found.isPresent() ? UnsafeBytes.array(found.get().value()) : NOTHING;
-                    Condition unchanged =
-                            found.isPresent() ? Condition.versionIs(found.get().version()) : Condition.absent();
-                    byte[] value = function.apply(old);
-                    PutOptions options = PutOptions.defaults().when(unchanged).expiry(Expiry.keep());
-                    return call.store()
-                            .put(key, UnsafeBytes.wrap(value), options)
-                            .thenApply(result -> result.applied()
-                                    ? Optional.of(Reply.integer(value.length))
-                                    : Optional.<Reply>empty());
-                })));
+        atomic.run(call, List.of(key), overlay -> {
+            byte[] value =
+                    function.apply(overlay.get(key).map(UnsafeBytes::array).orElse(NOTHING));
+            overlay.put(key, UnsafeBytes.wrap(value), Expiry.keep());
+            return Reply.integer(value.length);
+        });
     }
 
     private void getRange(Call call) {

@@ -10,11 +10,9 @@ final class TransactionCommands {
     private static final String FLAGS = "noscript loading stale fast allow_busy";
 
     private final Server server;
-    private final Retry retry;
 
-    TransactionCommands(Server server, Retry retry) {
+    TransactionCommands(Server server) {
         this.server = server;
-        this.retry = retry;
     }
 
     void define(CommandTable table) {
@@ -29,7 +27,7 @@ final class TransactionCommands {
                 .since("1.2.0")
                 .complexity("Depends on commands in the transaction")
                 .doc("Atomically runs the commands queued since MULTI.", "")
-                .onArrival(call -> call.client().multi().exec(call, server, retry));
+                .onArrival(call -> call.client().multi().exec(call, server));
         transaction(table, "discard", 1, FLAGS)
                 .complexity("O(N), when N is the number of queued commands")
                 .doc("Discards the commands queued since MULTI.", "")

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeyInfo;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
 
 /**
  * The keys that a connection watches, with the state that each key had at the time of its {@code WATCH}. Keys are added
@@ -19,10 +21,20 @@ import java.util.concurrent.ConcurrentMap;
  */
 final class Watches {
 
-    /** The observed state of a key. The version is 0 if the key did not exist. */
+    /** The maximum number of concurrent reads of one {@code WATCH}. */
+    private static final int FAN_OUT = 64;
+
+    /**
+     * The observed state of a key. A value that an earlier transaction of the same commit has written has the version
+     * 0, which differs from every version that {@code WATCH} can have seen.
+     */
     private record Seen(long version, Optional<Instant> expiresAt) {
 
-        static final Seen NOTHING = new Seen(0, Optional.empty());
+        private static final Seen ABSENT = new Seen(-1, Optional.empty());
+
+        static Seen of(Optional<KeyInfo> found) {
+            return found.map(info -> new Seen(info.version(), info.expiresAt())).orElse(ABSENT);
+        }
     }
 
     private final Set<Bytes> keys = new LinkedHashSet<>();
@@ -42,19 +54,23 @@ final class Watches {
      * first.
      */
     CompletableFuture<?> read(AsyncKeyValueStore store, List<Bytes> which) {
-        return Snapshot.describe(
-                store, which, (key, found) -> seen.putIfAbsent(key, seen(found.map(Snapshot.Known::of))));
+        if (which.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        int count = Math.min(FAN_OUT, which.size());
+        CompletableFuture<?>[] reads = which.subList(0, count).stream()
+                .map(key -> store.metadata(key).thenAccept(found -> seen.putIfAbsent(key, Seen.of(found))))
+                .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(reads).thenCompose(done -> read(store, which.subList(count, which.size())));
     }
 
     /**
-     * Returns whether any key has changed since it was first watched. {@code now} must contain all watched keys. A key
-     * whose {@code WATCH} failed has no recorded state and counts as changed.
+     * Returns whether any key has changed since it was first watched. A key whose {@code WATCH} failed has no recorded
+     * state and counts as changed.
+     *
+     * @param current reads the current state of a key
      */
-    boolean changed(Snapshot now) {
-        return keys.stream().anyMatch(key -> !seen(now.get(key)).equals(seen.get(key)));
-    }
-
-    private static Seen seen(Optional<Snapshot.Known> found) {
-        return found.map(known -> new Seen(known.version(), known.expiresAt())).orElse(Seen.NOTHING);
+    boolean changed(Function<Bytes, Optional<KeyInfo>> current) {
+        return keys.stream().anyMatch(key -> !Seen.of(current.apply(key)).equals(seen.get(key)));
     }
 }

@@ -1,0 +1,153 @@
+package io.elastickv.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Limits;
+import io.elastickv.embedded.LocalCluster;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the commands that run as transactions of the store, on three real nodes with an adapter each. */
+@Timeout(180)
+class RedisContentionIT {
+
+    private static final int CLIENTS = 24;
+    private static final int ROUNDS = 15;
+    private static final int TOTAL = CLIENTS * ROUNDS;
+
+    private static final List<RedisAdapter> adapters = new ArrayList<>();
+    private static LocalCluster cluster;
+
+    private interface Step {
+        String run(RawClient client, int round) throws IOException;
+    }
+
+    @BeforeAll
+    static void start() {
+        cluster = LocalCluster.builder().nodes(3).shards(1).startAndAwaitReady();
+        cluster.running()
+                .forEach(node -> adapters.add(RedisAdapter.builder(node)
+                        .bind("127.0.0.1", 0)
+                        .timeout(Duration.ofSeconds(20))
+                        .start()));
+    }
+
+    @AfterAll
+    static void stop() {
+        adapters.forEach(RedisAdapter::close);
+        cluster.close();
+    }
+
+    @Test
+    void everyAppendSeesAllEarlierAppends() throws Exception {
+        List<String> replies = onAllClients((client, round) -> client.inline("APPEND text x"));
+
+        assertThat(replies).containsExactlyInAnyOrderElementsOf(numbered(":%d\r\n"));
+    }
+
+    @Test
+    void everyTransactionSeesAllEarlierTransactions() throws Exception {
+        List<String> replies =
+                onAllClients((client, round) -> exec(client, "INCR {t}n", "EXPIRE {t}n 600", "APPEND {t}log x"));
+
+        assertThat(replies).containsExactlyInAnyOrderElementsOf(numbered("*3\r\n:%1$d\r\n:1\r\n:%1$d\r\n"));
+    }
+
+    @Test
+    void onlyOneOfTheClientsThatWatchAnAbsentKeyCreatesIt() throws Exception {
+        List<String> replies = onAllClients((client, round) -> {
+            String key = "watched" + round;
+            client.inline("WATCH " + key);
+            if (client.inline("EXISTS " + key).equals(":1\r\n")) {
+                return client.inline("UNWATCH");
+            }
+            return exec(client, "INCR " + key);
+        });
+
+        assertThat(replies).isSubsetOf("+OK\r\n", "*-1\r\n", "*1\r\n:1\r\n");
+        assertThat(replies).filteredOn("*1\r\n:1\r\n"::equals).hasSize(ROUNDS);
+    }
+
+    @Test
+    void aTransactionInspectsAndDeletesMoreDataThanItMayRead() throws IOException {
+        int length = Limits.MAX_RESULT_BYTES / 8 + 1;
+        List<String> keys = IntStream.range(0, 8).mapToObj(i -> "{large}" + i).toList();
+        keys.forEach(key -> cluster.store(0).put(Bytes.utf8(key), Bytes.copyOf(new byte[length])));
+        String all = String.join(" ", keys);
+        try (RawClient client = new RawClient(adapters.get(1).address())) {
+            assertThat(exec(
+                            client,
+                            keys.stream().map(key -> "GETRANGE " + key + " 0 0").toArray(String[]::new)))
+                    .startsWith("-ERR transaction too large: ");
+
+            assertThat(client.inline("WATCH " + all)).isEqualTo("+OK\r\n");
+            assertThat(exec(client, "EXISTS " + all, "STRLEN {large}0", "EXPIRE {large}0 100", "DEL " + all))
+                    .isEqualTo("*4\r\n:8\r\n:" + length + "\r\n:1\r\n:8\r\n");
+        }
+    }
+
+    @Test
+    void aTransactionUsesTheLeadersClock() throws IOException {
+        int leader = cluster.awaitLeaderOf(0);
+        int follower = (leader + 1) % 3;
+        cluster.setClockOffset(follower, Duration.ofHours(-1));
+        try (RawClient client = new RawClient(adapters.get(follower).address())) {
+            client.inline("SET expiring v EX 600");
+            String seconds = exec(client, "TTL expiring").substring("*1\r\n:".length());
+            assertThat(Long.parseLong(seconds.strip())).isBetween(1L, 600L);
+        } finally {
+            cluster.setClockOffset(follower, Duration.ZERO);
+        }
+    }
+
+    private static String exec(RawClient client, String... commands) throws IOException {
+        client.inline("MULTI");
+        for (String command : commands) {
+            assertThat(client.inline(command)).isEqualTo("+QUEUED\r\n");
+        }
+        return client.inline("EXEC");
+    }
+
+    private static List<String> numbered(String format) {
+        return IntStream.rangeClosed(1, TOTAL).mapToObj(format::formatted).toList();
+    }
+
+    /** Runs the step repeatedly on concurrent clients of all adapters, and returns all results. */
+    private static List<String> onAllClients(Step step) throws Exception {
+        List<Callable<List<String>>> clients = new ArrayList<>();
+        for (int i = 0; i < CLIENTS; i++) {
+            RedisAdapter adapter = adapters.get(i % adapters.size());
+            clients.add(() -> {
+                List<String> replies = new ArrayList<>();
+                try (RawClient client = new RawClient(adapter.address())) {
+                    for (int round = 0; round < ROUNDS; round++) {
+                        replies.add(step.run(client, round));
+                    }
+                }
+                return replies;
+            });
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
+        try {
+            List<String> replies = new ArrayList<>();
+            for (Future<List<String>> result : threads.invokeAll(clients)) {
+                replies.addAll(result.get());
+            }
+            return replies;
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+}
