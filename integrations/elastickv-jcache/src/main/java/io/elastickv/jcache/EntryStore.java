@@ -10,23 +10,25 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
-import io.elastickv.api.PutOptions;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.PendingLoads.Load;
 import java.security.SecureRandom;
 import java.util.Collection;
+import java.util.List;
+import java.util.function.BiFunction;
 import javax.cache.CacheException;
 import javax.cache.configuration.Configuration;
 import javax.cache.event.EventType;
 import javax.cache.expiry.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads and writes the entries of a cache in the cache's map. A write is applied only if the entry still has the
- * version that the caller read.
- */
+/** Reads and writes the entries of a cache in the cache's map. */
 final class EntryStore<K, V> {
+    private static final java.time.Duration PROCESSOR_TIMEOUT = java.time.Duration.ofSeconds(Calls.PATIENCE_SECONDS);
+
     final DistributedMap<Bytes, Bytes> map;
     final long origin = new SecureRandom().nextLong();
     final PendingLoads loads;
@@ -81,41 +83,55 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Writes an entry if it still has the given version, and returns whether the entry was written.
+     * Runs a transaction on one entry. The body receives the entry, or null if the entry is absent.
      *
-     * @param life the time to live, or null to keep the current expiry
-     * @param load the cache load that this write belongs to, or null; if the load has been cancelled, nothing is
-     *     written
-     * @param cancelsLoads whether to cancel all loads of the key that are in progress; true if the value comes from the
-     *     application and not from the cache loader
+     * @param load the load whose marker the body reads, or null
+     * @param mayBeSlow whether the body may call an entry processor, and so may need more than the store's timeout
      */
-    boolean write(
-            Bytes key, long version, Bytes stored, @Nullable Duration life, @Nullable Load load, boolean cancelsLoads) {
+    <R> R transact(
+            Bytes key,
+            @Nullable Load load,
+            boolean mayBeSlow,
+            BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
         Bytes at = map.storeKey(key);
-        Batch.Builder batch = ifVersion(at, version)
-                .put(at, stored, PutOptions.defaults().expiry(life == null ? Expiry.keep() : expiry(life)));
-        if (cancelsLoads) {
-            batch.delete(loads.markerOf(key));
-        }
-        return load == null ? execute(batch) : load.commit(batch);
+        List<Bytes> declared = load == null ? List.of(at) : List.of(at, loads.markerOf(key));
+        KeyValueStore store = mayBeSlow ? node.store().withTimeout(PROCESSOR_TIMEOUT) : node.store();
+        return Calls.get(() -> store.transact(
+                declared,
+                transaction -> body.apply(
+                        transaction,
+                        transaction
+                                .getVersioned(at)
+                                .map(found -> new Versioned<>(found.value(), found.version(), found.expiresAt()))
+                                .orElse(null))));
     }
 
     /**
-     * Removes an entry if it still has the given version, and cancels the key's cache loads that are in progress.
-     * Version 0 stands for an absent entry.
+     * Writes an entry.
+     *
+     * @param life the time to live, or null to keep the current expiry
+     * @param cancelsLoads whether to cancel all loads of the key that are in progress; true if the value comes from the
+     *     application and not from the cache loader
+     */
+    void write(Transaction transaction, Bytes key, Bytes stored, @Nullable Duration life, boolean cancelsLoads) {
+        transaction.put(map.storeKey(key), stored, life == null ? Expiry.keep() : expiry(life));
+        if (cancelsLoads) {
+            transaction.delete(loads.markerOf(key));
+        }
+    }
+
+    /**
+     * Removes an entry if it exists, and cancels the key's cache loads that are in progress.
      *
      * <p>Cache listeners must receive an event when an entry is removed, but not when the cache is cleared. Their
-     * events come from a watch on the cache's map, and the watch reports both cases as a plain deletion. To mark a
-     * removal, this method first overwrites the entry with a value that contains {@code reason}, and then deletes the
-     * entry in the same atomic batch. Only watches see that value.
+     * events come from a watch on the cache's map, and the watch reports both cases as a plain deletion. A removal is
+     * therefore marked by a tombstone that contains {@code reason}. Only watches see the tombstone.
      */
-    boolean remove(Bytes key, long version, EventType reason) {
-        Bytes at = map.storeKey(key);
-        Batch.Builder batch = ifVersion(at, version).delete(loads.markerOf(key));
-        return execute(
-                version == 0
-                        ? batch
-                        : batch.put(at, wrap(reason, Bytes.empty())).delete(at));
+    void remove(Transaction transaction, Bytes key, boolean exists, EventType reason) {
+        transaction.delete(loads.markerOf(key));
+        if (exists) {
+            transaction.deleteWithTombstone(map.storeKey(key), wrap(reason, Bytes.empty()));
+        }
     }
 
     /**
@@ -135,25 +151,30 @@ final class EntryStore<K, V> {
         }
     }
 
+    /** Sets the expiry of an entry that the transaction has accessed. */
+    void touch(Transaction transaction, Bytes key, Duration life) {
+        if (life.isZero()) {
+            remove(transaction, key, true, EventType.EXPIRED);
+        } else {
+            transaction.expire(map.storeKey(key), expiry(life));
+        }
+    }
+
     /**
      * Sets the expiry of an entry that was just accessed. Does nothing if the entry no longer has the given version,
      * because the write that changed the version has set the expiry.
      */
     void touch(Bytes key, long version, Duration life) {
+        Bytes at = map.storeKey(key);
+        Batch.Builder batch = Batch.builder().require(at, Condition.versionIs(version));
         if (life.isZero()) {
-            remove(key, version, EventType.EXPIRED);
+            batch.delete(loads.markerOf(key))
+                    .put(at, wrap(EventType.EXPIRED, Bytes.empty()))
+                    .delete(at);
         } else {
-            Bytes at = map.storeKey(key);
-            execute(ifVersion(at, version).expire(at, expiry(life)));
+            batch.expire(at, expiry(life));
         }
-    }
-
-    private static Batch.Builder ifVersion(Bytes at, long version) {
-        return Batch.builder().require(at, Condition.versionIs(version));
-    }
-
-    private boolean execute(Batch.Builder batch) {
-        return Calls.get(() -> node.store().execute(batch.build())).applied();
+        Calls.run(() -> node.store().execute(batch.build()));
     }
 
     private static Expiry expiry(Duration life) {

@@ -3,15 +3,14 @@ package io.elastickv.jcache;
 import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.Draft.Intent;
 import io.elastickv.jcache.PendingLoads.Load;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.cache.CacheException;
@@ -23,9 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs operations on a single key. An attempt reads the entry, lets the operation change a {@link Draft}, and writes
- * the draft if the entry is unchanged. If another node changed the entry first, the operation runs again. The expiry,
- * the events and the statistics are derived from the change that was written.
+ * Runs operations on a single key as transactions of the store. An operation changes a {@link Draft} of the entry. The
+ * expiry, the events and the statistics are derived from the change that was committed.
+ *
+ * <p>Cache loaders and cache writers may be slow and have side effects, so they never run inside a transaction. An
+ * operation that may call application code therefore runs before its transaction, which then stores the result if the
+ * entry is unchanged. An entry processor that has lost against another node runs again inside the transaction, where
+ * the store guarantees progress.
  */
 final class Operations<K, V> {
     enum Mode {
@@ -38,8 +41,12 @@ final class Operations<K, V> {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
-    private static final long FIRST_BACK_OFF_NANOS = 250_000;
-    private static final int MAX_DOUBLINGS = 6;
+
+    /** The change that one run of an operation wants to make. The value is empty unless the change stores a value. */
+    private record Change(Intent intent, Bytes value) {}
+
+    /** The result of an operation, and the statistics and events to report once its transaction has committed. */
+    private record Outcome<R>(R result, Runnable report) {}
 
     private final EntryStore<K, V> store;
     private final Backend<K, V> backend;
@@ -83,33 +90,119 @@ final class Operations<K, V> {
         }
     }
 
+    /** Runs an operation that neither loads a value nor calls an entry processor. */
     <R> R run(K key, Mode mode, Function<Draft<K, V>, R> operation) {
-        return run(key, mode, false, operation);
+        if (mode != Mode.BULK && backend.writesThrough()) {
+            return runOutside(key, mode, false, operation);
+        }
+        long startNanos = System.nanoTime();
+        Bytes at = store.encodeKey(key);
+        try (var held = locks.lock(List.of(at))) {
+            return finish(store.transact(at, null, false, (transaction, found) -> {
+                Outcome<R> outcome = runInside(transaction, key, at, found, operation, startNanos);
+                return new Outcome<>(outcome.result, () -> {
+                    countRead(mode, found, startNanos);
+                    outcome.report.run();
+                });
+            }));
+        }
     }
 
     /** Runs an operation that may obtain the value of an absent entry from a loader or another external source. */
     <R> R runLoading(K key, Mode mode, Function<Draft<K, V>, R> operation) {
-        return run(key, mode, true, operation);
+        return runOutside(key, mode, true, operation);
     }
 
-    private <R> R run(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
+    private <R> Outcome<R> runInside(
+            Transaction transaction,
+            K key,
+            Bytes at,
+            @Nullable Versioned<Bytes> found,
+            Function<Draft<K, V>, R> operation,
+            long startNanos) {
+        Draft<K, V> draft = new Draft<>(key, found, store, backend);
+        R result = operation.apply(draft);
+        return new Outcome<>(result, apply(transaction, at, found, changeOf(draft), null, startNanos));
+    }
+
+    private <R> R runOutside(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
         long startNanos = System.nanoTime();
         Bytes at = store.encodeKey(key);
         try (var held = locks.lock(List.of(at))) {
-            for (int attempt = 0; ; attempt++) {
-                Versioned<Bytes> found = store.read(at);
-                if (mode == Mode.READING && attempt == 0) {
-                    statistics.read(found != null, startNanos);
-                }
+            Versioned<Bytes> found = store.read(at);
+            countRead(mode, found, startNanos);
+            while (true) {
                 try (Load load = mayLoad && found == null ? store.loads.begin(at, false) : null) {
-                    Draft<K, V> draft = new Draft<>(key, found, store, backend);
-                    R result = operation.apply(draft);
-                    if (finish(at, found, draft, mode, load, startNanos)) {
-                        return result;
+                    Optional<Outcome<R>> outcome = runAndStore(key, at, found, load, operation, startNanos);
+                    if (outcome.isPresent()) {
+                        return finish(outcome.get());
                     }
                 }
-                backOff(attempt, startNanos);
+                if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(Calls.PATIENCE_SECONDS)) {
+                    throw new CacheException(
+                            "An operation on " + store.map.name() + " was abandoned after " + Calls.PATIENCE_SECONDS
+                                    + " s because other nodes kept changing its key. Try again later.");
+                }
+                found = store.read(at);
             }
+        }
+    }
+
+    /**
+     * Runs an operation on an entry that was read earlier, and stores the change. The result is empty if the entry has
+     * changed and the operation cannot run again inside the transaction, because it may need the loader or the writer.
+     */
+    private <R> Optional<Outcome<R>> runAndStore(
+            K key,
+            Bytes at,
+            @Nullable Versioned<Bytes> found,
+            @Nullable Load load,
+            Function<Draft<K, V>, R> operation,
+            long startNanos) {
+        Draft<K, V> draft = new Draft<>(key, found, store, backend);
+        R result = operation.apply(draft);
+        // Encoding comes first, so that the cache writer never receives a value that the codec rejects.
+        Change change = changeOf(draft);
+        if (load != null && change.intent == Intent.SET) {
+            load.checkRegistered();
+        }
+        if (change.intent == Intent.ACCESS) {
+            touch(at, requireNonNull(found));
+        }
+        if (change.intent == Intent.ACCESS || change.intent == Intent.NONE) {
+            return Optional.of(new Outcome<>(result, Operations::reportNothing));
+        }
+        if (writeThrough(draft)) {
+            return Optional.of(new Outcome<>(result, storeWritten(at, change, startNanos)));
+        }
+        return store.transact(at, load, true, (transaction, current) -> {
+            boolean unchanged =
+                    found == null ? current == null : current != null && current.version() == found.version();
+            if (unchanged && (load == null || change.intent == Intent.REMOVE || load.isValid(transaction))) {
+                return Optional.of(new Outcome<>(result, apply(transaction, at, current, change, load, startNanos)));
+            }
+            if (current == null && change.intent == Intent.LOAD) {
+                // The load was cancelled. Its value is returned but not cached, because another load could be
+                // cancelled too.
+                return Optional.of(new Outcome<>(result, Operations::reportNothing));
+            }
+            return current == null || backend.writesThrough()
+                    ? Optional.empty()
+                    : Optional.of(runInside(transaction, key, at, current, operation, startNanos));
+        });
+    }
+
+    /**
+     * Stores a change that the cache writer has already made in the external system. This thread holds the key's
+     * cluster-wide lock, so the entry can only have expired or have been cleared since it was read.
+     */
+    private Runnable storeWritten(Bytes key, Change change, long startNanos) {
+        try {
+            return store.transact(
+                    key, null, false, (transaction, found) -> apply(transaction, key, found, change, null, startNanos));
+        } catch (CacheException e) {
+            store.discardIfRefused(List.of(key), e);
+            throw e;
         }
     }
 
@@ -120,61 +213,36 @@ final class Operations<K, V> {
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();
-        Bytes encoded = store.encodeValue(value);
+        Change change = new Change(Intent.LOAD, store.encodeValue(value));
         try (var held = locks.lock(List.of(key))) {
-            for (int attempt = 0; ; attempt++) {
-                Versioned<Bytes> found = store.read(key);
-                if ((found != null && !replace)
-                        || put(key, found, Intent.LOAD, encoded, load, startNanos)
-                        || (load != null && load.isCancelled())) {
-                    return;
-                }
-                backOff(attempt, startNanos);
-            }
+            Runnable report = store.transact(
+                    key,
+                    load,
+                    false,
+                    (transaction, found) -> (found == null || replace) && (load == null || load.isValid(transaction))
+                            ? apply(transaction, key, found, change, load, startNanos)
+                            : Operations::reportNothing);
+            report.run();
         }
     }
 
-    /**
-     * Passes the change in {@code draft} to the cache writer and stores the change in the cache. Returns false if a
-     * concurrent write interfered and the operation must run again.
-     */
-    private boolean finish(
-            Bytes key,
-            @Nullable Versioned<Bytes> found,
-            Draft<K, V> draft,
-            Mode mode,
-            @Nullable Load load,
-            long startNanos) {
+    private static void reportNothing() {}
+
+    private static <R> R finish(Outcome<R> outcome) {
+        outcome.report.run();
+        return outcome.result;
+    }
+
+    private void countRead(Mode mode, @Nullable Versioned<Bytes> found, long startNanos) {
+        if (mode == Mode.READING) {
+            statistics.read(found != null, startNanos);
+        }
+    }
+
+    private Change changeOf(Draft<K, V> draft) {
         Intent intent = draft.intent();
-        // Encoding comes first, so that the cache writer never receives a value that the codec rejects.
-        Bytes value = intent == Intent.SET || intent == Intent.LOAD
-                ? store.encodeValue(requireNonNull(draft.getValue()))
-                : Bytes.empty();
-        if (load != null && intent == Intent.SET) {
-            load.checkRegistered();
-        }
-        if (mode == Mode.BULK || !writeThrough(draft)) {
-            // A value from the cache loader is not stored if its load was cancelled, for example because the key was
-            // removed during the load. A cancellation shows here as a failed commit after which the key is still
-            // absent. The operation then returns the loaded value without caching it. It does not load again, because
-            // every retry could be cancelled too.
-            return commit(key, found, intent, value, load, startNanos)
-                    || (intent == Intent.LOAD && !store.contains(draft.getKey()));
-        }
-        // The cache writer has already stored the change in the external system, so retry until the cache has the
-        // change too. This thread holds the key's lock, so an attempt can conflict only with the expiry of the entry or
-        // with a clearing of the cache.
-        try {
-            for (int attempt = 0;
-                    !commit(key, attempt == 0 ? found : store.read(key), intent, value, null, startNanos);
-                    attempt++) {
-                backOff(attempt, startNanos);
-            }
-            return true;
-        } catch (CacheException e) {
-            store.discardIfRefused(List.of(key), e);
-            throw e;
-        }
+        boolean storesValue = intent == Intent.SET || intent == Intent.LOAD;
+        return new Change(intent, storesValue ? store.encodeValue(requireNonNull(draft.getValue())) : Bytes.empty());
     }
 
     KeyLocks.Held lock(Collection<? extends K> keys) {
@@ -198,53 +266,61 @@ final class Operations<K, V> {
         return backend.writesThrough();
     }
 
-    private boolean commit(
+    /** Writes a change to the transaction, and returns the action that reports the change after the commit. */
+    private Runnable apply(
+            Transaction transaction,
             Bytes key,
             @Nullable Versioned<Bytes> found,
-            Intent intent,
-            Bytes value,
+            Change change,
             @Nullable Load load,
             long startNanos) {
-        if (intent == Intent.SET || intent == Intent.LOAD) {
-            return put(key, found, intent, value, load, startNanos);
+        if (change.intent == Intent.SET || change.intent == Intent.LOAD) {
+            return put(transaction, key, found, change, load, startNanos);
         }
-        if (found == null) {
-            return intent != Intent.REMOVE || store.remove(key, 0, EventType.REMOVED);
-        }
-        if (intent == Intent.ACCESS) {
-            touch(key, found);
-        } else if (intent == Intent.REMOVE) {
-            if (!store.remove(key, found.version(), EventType.REMOVED)) {
-                return false;
+        if (change.intent == Intent.ACCESS) {
+            Optional.ofNullable(ask(policy::getExpiryForAccess)).ifPresent(life -> store.touch(transaction, key, life));
+        } else if (change.intent == Intent.REMOVE) {
+            store.remove(transaction, key, found != null, EventType.REMOVED);
+            if (found != null) {
+                return () -> {
+                    statistics.removed(startNanos);
+                    tell(EventType.REMOVED, key, found.value(), found.value());
+                };
             }
-            statistics.removed(startNanos);
-            tell(EventType.REMOVED, key, found.value(), found.value());
         }
-        return true;
+        return Operations::reportNothing;
     }
 
-    private boolean put(
+    private Runnable put(
+            Transaction transaction,
             Bytes key,
             @Nullable Versioned<Bytes> found,
-            Intent intent,
-            Bytes value,
+            Change change,
             @Nullable Load load,
             long startNanos) {
-        long version = found == null ? 0 : found.version();
+        boolean fromApplication = change.intent == Intent.SET;
         Duration life = ask(found == null ? policy::getExpiryForCreation : policy::getExpiryForUpdate);
         if (life != null && life.isZero()) {
-            return (found == null && intent == Intent.LOAD) || store.remove(key, version, EventType.EXPIRED);
+            if (found != null || fromApplication) {
+                store.remove(transaction, key, found != null, EventType.EXPIRED);
+            }
+            return Operations::reportNothing;
         }
         EventType type = found == null ? EventType.CREATED : EventType.UPDATED;
-        Bytes stored = store.wrap(type, value);
-        if (!store.write(key, version, stored, life, load, intent == Intent.SET)) {
-            return false;
+        Bytes stored = store.wrap(type, change.value);
+        if (load != null) {
+            load.end(transaction);
         }
-        if (intent == Intent.SET) {
-            statistics.put(startNanos);
-        }
-        tell(type, key, stored, found == null ? null : found.value());
-        return true;
+        store.write(transaction, key, stored, life, fromApplication);
+        return () -> {
+            if (load != null) {
+                load.ended();
+            }
+            if (fromApplication) {
+                statistics.put(startNanos);
+            }
+            tell(type, key, stored, found == null ? null : found.value());
+        };
     }
 
     private void touch(Bytes key, Versioned<Bytes> found) {
@@ -268,14 +344,5 @@ final class Operations<K, V> {
                     e);
             return null;
         }
-    }
-
-    private void backOff(int attempt, long startNanos) {
-        if (System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(Calls.PATIENCE_SECONDS)) {
-            throw new CacheException("An operation on " + store.map.name() + " was abandoned after "
-                    + Calls.PATIENCE_SECONDS + " s because other nodes kept changing its key. Try again later.");
-        }
-        LockSupport.parkNanos(
-                ThreadLocalRandom.current().nextLong(FIRST_BACK_OFF_NANOS << Math.min(attempt, MAX_DOUBLINGS)));
     }
 }

@@ -9,16 +9,16 @@ import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.api.internal.SlotTags;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import javax.cache.CacheException;
 import org.jspecify.annotations.Nullable;
@@ -135,33 +135,25 @@ final class PendingLoads {
             }
         }
 
-        boolean isCancelled() {
-            return Calls.get(() -> store.get(marker))
-                    .filter(found -> found.value().equals(token))
-                    .isEmpty();
+        /** Returns whether the loaded value may be stored, which is the case unless the load has been cancelled. */
+        boolean isValid(Transaction transaction) {
+            return refusal == null && transaction.get(marker).equals(Optional.of(token));
         }
 
-        /** Executes the batch unless this load was cancelled, and returns whether the batch was applied. */
-        boolean commit(Batch.Builder batch) {
-            if (refusal != null) {
-                return false;
+        /** Deletes the marker in the transaction that stores the loaded value, if this load still owns the marker. */
+        void end(Transaction transaction) {
+            if (ownedVersion != NOT_OWNER
+                    && transaction
+                            .getVersioned(marker)
+                            .filter(found -> found.version() == ownedVersion)
+                            .isPresent()) {
+                transaction.delete(marker);
             }
-            batch.require(marker, Condition.valueIs(token));
-            if (ownedVersion != NOT_OWNER) {
-                // Delete the marker only if this load still owns it. A batch has no conditional delete, so use a
-                // conditional put with an expiry in the past, which has the same effect.
-                batch.put(
-                        marker,
-                        token,
-                        PutOptions.defaults()
-                                .when(Condition.versionIs(ownedVersion))
-                                .expiry(Expiry.at(Instant.EPOCH)));
-            }
-            boolean applied = Calls.get(() -> store.execute(batch.build())).applied();
-            if (applied) {
-                ownedVersion = NOT_OWNER;
-            }
-            return applied;
+        }
+
+        /** Records that the transaction passed to {@link #end} has committed, so there is no marker left to delete. */
+        void ended() {
+            ownedVersion = NOT_OWNER;
         }
 
         @Override
