@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The operations of the API on all keys, or on all of a slot. */
+/** Implements the API's operations on all keys of the store or of a slot. */
 public final class ScanCalls {
 
     private static final int MAX_SCAN_LIMIT = 10_000;
@@ -55,7 +55,7 @@ public final class ScanCalls {
 
     private static void scanFrom(
             Requests requests, ScanPosition from, int limit, long deadlineNanos, Completion<ScanPage> completion) {
-        // A position is a slot and a place in it, so it is as good for whoever owns that slot now.
+        // A position names a slot instead of a shard, so the position stays valid when the slot moves.
         requests.read(
                 from.slot(),
                 new Query.Scan(from.toCursor(), limit),
@@ -96,7 +96,7 @@ public final class ScanCalls {
         });
     }
 
-    /** Counts the keys of slots whoever owns them: each shard says how far it could count. */
+    /** Counts the keys in a range of slots. Each shard reports the last slot that it has counted. */
     private static void count(
             Requests requests, int first, int last, long before, long deadlineNanos, Completion<Long> completion) {
         requests.read(
@@ -165,7 +165,7 @@ public final class ScanCalls {
             long deadlineNanos,
             Completion<Optional<Bytes>> completion) {
         if (next == runs.size()) {
-            // Perhaps a shard was divided meanwhile, and one half never asked: only a scan sees every slot.
+            // A shard may have been split in the meantime, and only a scan is certain to visit every slot.
             ScanPosition start = new ScanPosition(0, 0, 0);
             scanFrom(
                     requests,
@@ -195,7 +195,7 @@ public final class ScanCalls {
                     public void failure(ElastickvException failure) {
                         ShardRoute asked = runs.get(next).owner();
                         if (requests.route(asked.id()) != asked) {
-                            // Its slots were others' since, even if it has some again: the scan at the end sees them.
+                            // The shard has lost its slots in the meantime. The final scan covers those slots.
                             randomKeyOf(requests, runs, next + 1, seed, deadlineNanos, completion);
                         } else {
                             completion.failure(failure);
@@ -212,15 +212,14 @@ public final class ScanCalls {
         });
     }
 
-    @SuppressWarnings("NullAway") // it does not see that the type of the result allows null
+    @SuppressWarnings("NullAway") // NullAway does not see that the result type is nullable.
     private static void succeed(Completion<@Nullable Void> completion) {
         completion.success(null);
     }
 
     /**
-     * Clears the shards that own the slots that are left, then those that own what is left of them: a shard that was
-     * divided after its owner was looked up clears only its part, and says which. One that has got slots of another one
-     * meanwhile may clear them twice.
+     * Clears the shards that own the remaining slots, and repeats until no slot remains. A shard that was split after
+     * the lookup clears only its own slots and reports them. Slots that move in a merge may be cleared twice.
      */
     private static void clear(
             Requests requests, BitSet left, boolean begun, long deadlineNanos, Completion<@Nullable Void> completion) {

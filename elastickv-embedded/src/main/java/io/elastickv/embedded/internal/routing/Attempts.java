@@ -25,14 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one attempt of an operation to a local or remote replica, and interprets the answer. On the loop of the shard's
- * client.
+ * Sends one attempt of an operation to a local or remote replica, and interprets the answer. Must be used on the event
+ * loop of the shard's client.
  */
 final class Attempts {
 
     private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
 
-    /** A leader that is taken for silent is asked every so many attempts: it may be that only its link is new. */
+    /** An unreachable leader is still tried at this interval, because its connection may only be new. */
     private static final int ATTEMPTS_PER_SILENT_LEADER = 4;
 
     /** Calls other nodes, as {@link NodeRpc} does. */
@@ -40,15 +40,15 @@ final class Attempts {
         /** See {@link NodeRpc#call(String, int, byte[], long, RpcCallback)}. */
         void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
 
-        /** Whether a call may be expected to arrive there: what is silent is asked last. */
+        /** Returns whether the node appears to be reachable. Unreachable nodes are tried last. */
         default boolean reaches(String peer) {
             return true;
         }
     }
 
-    /** Told what became of attempts, on the loop. */
+    /** Receives the outcomes of attempts, on the event loop. */
     interface Outcomes {
-        /** A command's attempt has ended; with a result, or how else. */
+        /** Called when an attempt of a command has ended. The result is null unless the status is OK. */
         void onWriteAnswer(
                 ShardOperation.Write write,
                 int attempt,
@@ -56,7 +56,7 @@ final class Attempts {
                 @Nullable String hint,
                 @Nullable CommandResult result);
 
-        /** A query's attempt has ended; with a result, or how else. */
+        /** Called when an attempt of a query has ended. The result is null unless the status is OK. */
         void onReadAnswer(
                 ShardOperation.Read read,
                 int attempt,
@@ -98,7 +98,7 @@ final class Attempts {
         this.local = local;
     }
 
-    /** The service of the replica here, if there is one; any thread. */
+    /** Returns the endpoint of the local replica, or null. May be called from any thread. */
     @Nullable
     ShardEndpoint local() {
         return local;
@@ -108,21 +108,21 @@ final class Attempts {
         local = endpoint;
     }
 
-    /** Who was asked last, for messages. */
+    /** Returns the node that was tried last, for error messages. */
     String lastAsked() {
         return lastTarget == null ? self : lastTarget;
     }
 
     /**
-     * Proposes {@code envelope} here if the leader may be here, else asks another node to: the leader, or if that does
-     * not answer another replica, which hands it on if it can.
+     * Passes the command to the local replica if that replica may be the leader. Otherwise sends the command to the
+     * leader or, if the leader is unreachable, to another replica that relays the command.
      */
     void write(ShardOperation.Write write, byte[] envelope, long timeoutNanos) {
         int attempt = write.currentAttempt;
         ShardEndpoint endpoint = local;
         String leader = route.leader();
         write.asked = null;
-        boolean maybeHere = leader == null ? !goesRound(write) : leader.equals(self);
+        boolean maybeHere = leader == null ? !bypassesLocalReplica(write) : leader.equals(self);
         if (endpoint != null && maybeHere) {
             endpoint.write(envelope, write.command, termsOf(write, true), new ShardEndpoint.WriteReply() {
                 @Override
@@ -161,7 +161,8 @@ final class Attempts {
             endpoint.group().wake();
         }
         String target = leaderOrNext(leader, write);
-        // Whoever is asked because no leader is known had better say who leads: then the next command goes there.
+        // If no leader is known, the target should name the leader instead of relaying, so that later commands go
+        // there.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(
@@ -186,16 +187,19 @@ final class Attempts {
         });
     }
 
-    /** Asks the replica here if it serves, else another one; for a relieved key whoever's turn it is. */
+    /**
+     * Sends a query to the local replica if possible, and otherwise to another replica. The replicas take turns for a
+     * relieved key, and a query that needs the lock table goes to the leader.
+     */
     void read(ShardOperation.Read read, long timeoutNanos) {
         int attempt = read.currentAttempt;
         ShardEndpoint endpoint = local;
         boolean serves = endpoint != null
                 && !endpoint.group().status().failed()
-                && !endpoint.group().status().stateLost(); // it has nothing, until it gets a state
+                && !endpoint.group().status().stateLost(); // The replica is waiting for a snapshot.
         String reader = read.atLeader ? reachableLeader() : read.attemptsHere == 1 ? preferredReader(read) : null;
         read.asked = null;
-        boolean here = reader == null ? read.anyStaleness() || !goesRound(read) : reader.equals(self);
+        boolean here = reader == null ? read.anyStaleness() || !bypassesLocalReplica(read) : reader.equals(self);
         if (endpoint != null && serves && here) {
             ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
                 @Override
@@ -258,10 +262,10 @@ final class Attempts {
     }
 
     /**
-     * Whether to try it by way of others though there is a replica here: every other time, as that one may be cut off
-     * from a leader that the others reach.
+     * Returns whether to bypass the local replica. Every second attempt does so, because the local replica may be cut
+     * off from a leader that the other replicas can reach.
      */
-    private static boolean goesRound(ShardOperation operation) {
+    private static boolean bypassesLocalReplica(ShardOperation operation) {
         return operation.attemptsHere % 2 == 0;
     }
 
@@ -288,7 +292,7 @@ final class Attempts {
         return operation.slot == ShardOperation.NO_SLOT ? RouterProtocol.NO_SLOT : operation.slot;
     }
 
-    /** A long poll waits at the leader: a follower of a quiet shard hears of a commit tens of milliseconds later. */
+    /** A long poll waits at the leader, because the followers of a quiet shard learn of a commit much later. */
     private @Nullable String preferredReader(ShardOperation.Read read) {
         return LongPoll.mayWait(read.query) ? reachableLeader() : readerOfRelieved(read);
     }
@@ -307,7 +311,7 @@ final class Attempts {
             return null;
         }
         lastReader = route.replicaAfter(lastReader, node -> node.equals(self) || calls.reaches(node));
-        return lastReader; // if null, as with any other key
+        return lastReader; // Null selects the replica as for any other key.
     }
 
     private boolean freshEnough(ShardOperation.Read read, ShardEndpoint endpoint) {
@@ -326,7 +330,7 @@ final class Attempts {
         }
     }
 
-    /** The leader; but a silent one may lead no more, and the others may know who does. */
+    /** Returns the leader, unless the leader is unreachable and another replica may know its successor. */
     private String leaderOrNext(@Nullable String leader, ShardOperation operation) {
         if (leader == null || leader.equals(self)) {
             return nextTarget();
@@ -338,7 +342,7 @@ final class Attempts {
         return calls.reaches(next) ? next : leader;
     }
 
-    /** The next in turn that can be reached, or the next if none can. */
+    /** Returns the next reachable replica, or simply the next replica if none is reachable. */
     private String nextTarget() {
         String first = nextAfter(lastTarget);
         String next = first;
@@ -359,12 +363,12 @@ final class Attempts {
 
     private void forgetLeader(String node) {
         if (local == null) {
-            // With a replica here the group itself tells who leads; without one only answers do.
+            // A local replica reports leader changes itself. Without one, only answers reveal the leader.
             route.forget(node);
         }
     }
 
-    /** An RPC's end, brought to the loop. */
+    /** Passes the outcome of an RPC to the event loop. */
     private abstract class Answer implements RpcCallback {
 
         private final ShardOperation operation;

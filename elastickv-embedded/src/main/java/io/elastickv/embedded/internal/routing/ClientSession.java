@@ -12,19 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has every command applied exactly once at a shard (Ongaro's dissertation, section 6.3): the session's id is given by
- * the command that opened it; every command has a sequence number that its retries repeat, and the state machine
- * answers a repeated one with the first result. A command says below which sequence number all answers have arrived, so
- * that results can be forgotten.
+ * Ensures that a shard applies each command exactly once (Ongaro's dissertation, section 6.3). Every command has a
+ * sequence number, which its retries repeat, and the state machine answers a repeated command with the first result. A
+ * command also states below which sequence number all results have arrived, so that the shard can discard those
+ * results.
  *
- * <p>Opens the sessions and leaves them, by commands that the shard's client sends like any other. On that client's
- * loop.
+ * <p>Sessions are opened and closed with ordinary commands. Must be used on the event loop of the shard's client.
  */
 final class ClientSession {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
 
-    /** For how long to try a command that opens or ends a session. */
+    /** The timeout of a command that opens or closes a session. */
     private static final long UPKEEP_NANOS = 10_000_000_000L;
 
     private final String self;
@@ -42,19 +41,19 @@ final class ClientSession {
         this.client = client;
     }
 
-    /** Whether there is one. */
+    /** Returns whether a session is open. */
     boolean isOpen() {
         return window.isOpen();
     }
 
-    /** Opens a session unless there is one: before it is needed, if this node is going to write. */
+    /** Opens a session if one is needed. May be called in advance of the first write. */
     void open() {
         if (opening || !window.wantsAnother() || client.isClosed() || client.isRetired()) {
             return;
         }
         opening = true;
         long now = loop.nowNanos();
-        // It serves all that wait, so it is tried for as long as any of them has time.
+        // All waiting commands need the session, so a failed request is repeated while any of them is waiting.
         client.take(new ShardOperation.Write(
                 ShardOperation.NO_SLOT, new Command.OpenSession(self), now, now + UPKEEP_NANOS, new Completion<>() {
                     @Override
@@ -82,7 +81,7 @@ final class ClientSession {
                 }));
     }
 
-    /** Lets the client of a new owner of some of the slots open a session if this one has one. */
+    /** Opens a session at the new owner of some of the slots, if this shard has an open session. */
     void prepare(ClientSession next) {
         if (window.isOpen()) {
             next.loop.executeUnlessEnded(next::open);
@@ -90,10 +89,10 @@ final class ClientSession {
     }
 
     /**
-     * Lets the shard forget what it remembers of the session, because this node will not use it again. That takes a
-     * command that does nothing, and acknowledges all before it. If it does not get through the shard forgets in time.
+     * Lets the shard discard the session's results, because this node will not use the session again. Sends an empty
+     * command that acknowledges all earlier commands. If that command fails, the session expires when idle.
      *
-     * @param then is run once, at the latest when {@code nanos} are over
+     * @param then runs once, after at most {@code nanos}
      */
     void leave(long nanos, Runnable then) {
         if (client.isClosed() || client.isRetired() || !window.isUsed()) {
@@ -119,10 +118,7 @@ final class ClientSession {
                 }));
     }
 
-    /**
-     * Lets the shard forget the results of a session that is not used any more: an empty command says that all have
-     * arrived.
-     */
+    /** Sends an empty command that acknowledges all results of a session that is no longer used. */
     private void acknowledgeAll(SessionWindow.Session former) {
         long now = loop.nowNanos();
         ShardOperation.Write last = new ShardOperation.Write(
@@ -144,16 +140,19 @@ final class ClientSession {
         last.sessionId = former.id;
         last.sequence = former.unusedSequence();
         last.ackedBelow = last.sequence;
-        last.maybeApplied = true; // so that it goes into no other session if the shard has forgotten this one
+        last.maybeApplied = true; // Prevents a retry in another session.
         client.take(last);
     }
 
-    /** Whether {@code write} has its number, or needs none; if not it waits for a session that has room. */
+    /**
+     * Assigns a sequence number if the command needs one. Returns false if the command has to wait for a session with
+     * room.
+     */
     boolean number(ShardOperation.Write write) {
         if (write.sessionId != 0
                 || write.command instanceof Command.OpenSession
                 || write.command instanceof Command.AdvanceTime) {
-            return true; // in the session that it came with, or harmless when repeated
+            return true; // The command already has a number, or is harmless when repeated.
         }
         write.retryAtNanos = Long.MIN_VALUE;
         if (window.enter(write)) {
@@ -169,8 +168,8 @@ final class ClientSession {
     }
 
     /**
-     * The command with its number. Anew for each attempt: the bytes of an earlier one may be in the log, stamped with
-     * its time.
+     * Encodes the command with its sequence number. Each attempt needs a new array, because the log may own the array
+     * of an earlier attempt.
      */
     byte[] encode(ShardOperation.Write write) {
         if (write.sessionId == 0) {
@@ -188,10 +187,10 @@ final class ClientSession {
                                 write.command));
     }
 
-    /** Sends what waited for a number, as far as there is room now. */
+    /** Sends the commands that are waiting for a sequence number, as far as the session has room. */
     void admitWaiting() {
         if (admitting) {
-            return; // what is admitted may end or go elsewhere at once; the loop below sees to the next
+            return; // An admitted command has ended immediately, and the outer call continues with the next command.
         }
         admitting = true;
         try {
@@ -212,8 +211,8 @@ final class ClientSession {
     }
 
     /**
-     * A command that has certainly not been applied gives its number back: however often it is refused, it holds up no
-     * other. Every attempt with that number was answered, so that no copy is on its way that could still be applied.
+     * Takes the sequence number away from a command that has certainly not been applied, so that a command that is
+     * refused repeatedly does not delay others. Every attempt with that number must have been answered.
      */
     void giveBack(ShardOperation.Write write) {
         if (write.home == this) {
@@ -224,7 +223,7 @@ final class ClientSession {
         }
     }
 
-    /** {@code write} goes on at another shard: with its number if it may have been applied, else without. */
+    /** Prepares a command for another shard. The command keeps its number only if it may have been applied. */
     void sendAway(ShardOperation.Write write) {
         if (!write.maybeApplied) {
             giveBack(write);
@@ -233,7 +232,7 @@ final class ClientSession {
         }
     }
 
-    /** {@code write} has ended at this shard, in this session or in that of another one. */
+    /** Records that a command has ended at this shard. The command may belong to the session of another shard. */
     void ended(ShardOperation.Write write) {
         ClientSession home = write.home;
         if (home == this) {
@@ -246,7 +245,7 @@ final class ClientSession {
         }
     }
 
-    /** The shard has forgotten session {@code id}, or never knew it. */
+    /** Handles the answer that the shard does not know the session. */
     void unknown(long id) {
         if (window.isOpen() && id == window.id()) {
             LOG.info("{}: client session {} has expired; opening a new session", GroupName.of(route.id()), id);
@@ -254,12 +253,12 @@ final class ClientSession {
         }
     }
 
-    /** Lets go of commands whose time was up while they waited. */
+    /** Removes the commands that timed out while they were waiting for a sequence number. */
     void forgetEnded() {
         window.forgetEnded();
     }
 
-    /** Forgets all. */
+    /** Discards the sessions and the waiting commands. */
     void clear() {
         window.clear();
     }

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.time.Duration;
 
-/** Builds the exceptions of failed operations: where, why, and whether they may have had an effect. */
+/** Builds the exceptions for failed operations, which name the shard, the cause and the possible effect. */
 public final class Failures {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(20);
@@ -26,14 +26,14 @@ public final class Failures {
         return maybeApplied ? new OutcomeUnknownException(message) : new UnavailableException(message);
     }
 
-    /** The shard, this node and who leads, for the beginning of a message. */
+    /** Describes the shard, this node and the leader, for the beginning of a message. */
     String where() {
         String leader = route.leader();
         return GroupName.of(route.id()) + " via node " + self + " (leader " + (leader == null ? "unknown" : leader)
                 + ")";
     }
 
-    /** Notes why an attempt failed, should it be the last. */
+    /** Records why an attempt failed, for the error message in case no later attempt succeeds. */
     void note(ShardOperation operation, Status status, String lastAsked) {
         operation.overloaded = status == Status.OVERLOADED;
         switch (status) {
@@ -55,12 +55,12 @@ public final class Failures {
                         + " check that all shards are available, and retry";
             }
             case FAILED, MALFORMED, OK, WRONG_SHARD, CONFLICT -> {
-                // lastProblem was set where it is known, or the replica here has failed.
+                // The caller has already set lastProblem if the cause is known.
             }
         }
     }
 
-    /** For an operation whose time is up. */
+    /** Returns the exception for an operation that has reached its deadline. */
     ElastickvException timedOut(ShardOperation operation, boolean hasSession) {
         boolean maybeApplied =
                 operation instanceof ShardOperation.Write write && (write.maybeApplied || write.attemptPending);

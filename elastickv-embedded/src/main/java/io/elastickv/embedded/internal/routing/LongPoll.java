@@ -12,21 +12,21 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the answer "nothing yet" until the replica has applied something that matters, or a second is over. On its
- * loop.
+ * Delays the answer "nothing yet" until the replica has applied a relevant command, for at most one second. Must be
+ * used on the replica's event loop.
  */
 final class LongPoll implements ShardEndpoint.QueryReply {
-    /** Half of the time after which the asker takes the replica for silent. */
+    /** Half of the time after which a client gives up on an attempt. */
     private static final long WAIT_NANOS = 1_000_000_000L;
 
-    /** Polls end at multiples of this, so that their answers and the next polls share frames and rounds. */
+    /** Polls end at multiples of this time, so that their answers and the next polls share network frames. */
     private static final long GRID_NANOS = WAIT_NANOS / 8;
 
     private final EventLoop loop;
     private final ShardStateMachine machine;
     private final Query query;
     private final ShardEndpoint.QueryReply reply;
-    private final Runnable answerAnew;
+    private final Runnable answerAgain;
     private boolean woken;
 
     LongPoll(
@@ -34,12 +34,12 @@ final class LongPoll implements ShardEndpoint.QueryReply {
             ShardStateMachine machine,
             Query query,
             ShardEndpoint.QueryReply reply,
-            Runnable answerAnew) {
+            Runnable answerAgain) {
         this.loop = loop;
         this.machine = machine;
         this.query = query;
         this.reply = reply;
-        this.answerAnew = answerAnew;
+        this.answerAgain = answerAgain;
     }
 
     static boolean mayWait(Query query) {
@@ -61,7 +61,7 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     private void await(Object subject, QueryResult nothingYet) {
         Runnable cancel = machine.system().waiters.add(subject, () -> {
             woken = true;
-            loop.executeUnlessEnded(answerAnew);
+            loop.executeUnlessEnded(answerAgain);
         });
         loop.tickAt(
                 now -> {

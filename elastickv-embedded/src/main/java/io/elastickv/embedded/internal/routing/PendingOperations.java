@@ -6,27 +6,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that are at one shard, in the order in which they came, and when to look at them next. On the loop of
- * the shard's client.
+ * The operations in progress at one shard, in arrival order, and their timers. Must be used on the event loop of the
+ * shard's client.
  */
 final class PendingOperations {
 
-    /** How long an attempt may still be answered by who leads no more: enough for answers on their way. */
+    /** How long to wait for a former leader's answer, which may already be in transit. */
     private static final long DEPOSED_PATIENCE_NANOS = 50_000_000L;
 
     private final EventLoop loop;
     private final EventLoop.Ticker ticker;
 
-    // Linked through the operations themselves: a set would allocate, and compute an identity hash, for each.
+    // The operations form an intrusive list, because a set would allocate and compute an identity hash for each of
+    // them.
     private @Nullable ShardOperation first;
     private @Nullable ShardOperation last;
 
-    /** Only while there are operations: most shards have none at most times. */
+    /** Whether the ticker is registered. Most shards are idle most of the time, and then need no ticks. */
     private boolean ticked;
 
     private long alarmNanos = Long.MAX_VALUE;
 
-    /** For {@code ticker}, which is called when something may be due. */
+    /** Creates an empty list. The event loop calls {@code ticker} whenever an operation may be due. */
     PendingOperations(EventLoop loop, EventLoop.Ticker ticker) {
         this.loop = loop;
         this.ticker = ticker;
@@ -76,7 +77,7 @@ final class PendingOperations {
         all().forEach(this::remove);
     }
 
-    /** All that are there now; what is done with them may change that. */
+    /** Returns a copy of the list, so that the caller may add and remove operations while iterating. */
     List<ShardOperation> all() {
         List<ShardOperation> all = new ArrayList<>();
         for (ShardOperation operation = first; operation != null; operation = operation.next) {
@@ -85,13 +86,13 @@ final class PendingOperations {
         return all;
     }
 
-    /** Lets {@code operation} be due again in {@code nanos}. */
+    /** Schedules the operation's next attempt. */
     void retryIn(ShardOperation operation, long nanos) {
         operation.retryAtNanos = loop.nowNanos() + nanos;
         alarm(operation.retryAtNanos);
     }
 
-    /** Those whose time is up, whose attempt has taken too long, or whose next one is due. */
+    /** Returns the operations whose deadline has passed, whose attempt has timed out, or whose next attempt is due. */
     List<ShardOperation> due(long nowNanos) {
         if (alarmNanos != Long.MAX_VALUE && nowNanos - alarmNanos >= 0) {
             alarmNanos = Long.MAX_VALUE;
@@ -118,7 +119,7 @@ final class PendingOperations {
         return due == null ? List.of() : due;
     }
 
-    /** {@code leader} leads now: what waits for the answer of another one soon waits no more. */
+    /** Shortens the timeout of the attempts that were sent to a node other than the new leader. */
     void leaderChanged(@Nullable String leader) {
         long until = loop.nowNanos() + DEPOSED_PATIENCE_NANOS;
         for (ShardOperation operation = first; operation != null; operation = operation.next) {

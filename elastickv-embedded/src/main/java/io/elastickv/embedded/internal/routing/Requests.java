@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the calls of the API ask of the {@link Router}. When the node has as much under way as it admits, those of
- * blocking callers wait for room until their deadline: each of them has a thread that waits already. Others are
- * refused, as they might come without end. Thread-safe.
+ * Sends the requests of API calls through the {@link Router}. If the node's admission is full, the requests of blocking
+ * callers wait for room until their deadline, because the callers' threads limit their number. Other requests are
+ * refused. Thread-safe.
  */
 public final class Requests {
 
@@ -25,9 +25,9 @@ public final class Requests {
     private final boolean patient;
 
     /**
-     * Requests of one kind of callers.
+     * Creates an instance for one kind of caller.
      *
-     * @param patient whether they wait for room
+     * @param patient whether the requests wait for room instead of being refused
      */
     public Requests(Router router, boolean patient) {
         this.router = router;
@@ -70,7 +70,7 @@ public final class Requests {
         Reservation.take(router, patient, bytes, deadlineNanos, completion);
     }
 
-    /** Writes to whoever owns {@code slot}; by {@link #whenOpen}. */
+    /** Sends a command to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
     public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
         new BlockedRequests<>(
@@ -97,7 +97,7 @@ public final class Requests {
                 bytes);
     }
 
-    /** Reads from whoever owns {@code slot}; by {@link #whenOpen}. */
+    /** Sends a query to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
     public void read(
             int slot,
             Query query,
@@ -135,7 +135,7 @@ public final class Requests {
             @Override
             public void answered(QueryResult result) {
                 if (result instanceof QueryResult.WrongShard) {
-                    submit(client, read, 0); // which finds who owns the slot now
+                    submit(client, read, 0); // The shard's client finds the slot's current owner.
                 } else {
                     completion.success(result);
                 }
@@ -143,17 +143,18 @@ public final class Requests {
 
             @Override
             public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                // It was removed meanwhile, has failed, or has lost its state; other replicas are as good.
+                // The local replica was removed, has failed or has lost its state, so another replica has to answer.
                 submit(client, read, 0);
             }
         });
     }
 
     /**
-     * Reads of several slots from their common owner, linearizably; by {@link #whenOpen}. When they have not the same
-     * owner any more, the answer is {@link QueryResult.WrongShard}, and the table another one by then.
+     * Sends a linearizable query about several slots to their common owner. If the slots no longer have the same owner,
+     * the result is {@link QueryResult.WrongShard}, and the route table has been updated. Must be called through
+     * {@link #whenOpen}.
      *
-     * @param dividedBy the table that says that it is their owner; null if what the shard owns does not matter
+     * @param dividedBy the table according to which {@code owner} owns the slots, or null if ownership does not matter
      */
     public void readOfSeveral(
             @Nullable RouteTable dividedBy,

@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of forwarded operations.
+ * Encodes and decodes forwarded operations.
  *
  * <pre>
  * request    version u8 = 2 | shard i32 | slot u16 (65535: none) | flags u8 | terms (only with FLAG_TERMS)
@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RouterProtocol {
 
-    /** Request flag: answer from local state, however old. */
+    /** Request flag of a query: answer from the local state, however stale. */
     static final int FLAG_LOCAL = 1;
-    /** Request flag of a command: hand it on to the leader if that is somebody else, whom the asker does not reach. */
+    /** Request flag of a command: relay the command to the leader, which the client cannot reach. */
     static final int FLAG_RELAY = 2;
 
     /** Request flag: the request contains {@link WaitTerms}. Requires the third cluster version. */
@@ -41,7 +41,7 @@ final class RouterProtocol {
 
     static final byte[] NO_BODY = new byte[0];
 
-    /** In place of a slot: the shard is meant, whatever it owns. */
+    /** Used instead of a slot if the request addresses a shard, whichever slots the shard owns. */
     static final int NO_SLOT = 0xffff;
 
     private static final byte VERSION = 2;
@@ -49,13 +49,13 @@ final class RouterProtocol {
     private static final int MAX_CLAIMS = 200;
     private static final int NO_LEADER = 255;
 
-    /** How a forwarded operation ended at the node asked. */
+    /** The outcome of a forwarded operation. */
     enum Status {
-        /** With a result. */
+        /** The response contains a result. */
         OK(0),
         /** Not proposed: the node does not lead the shard. */
         NOT_LEADER(1),
-        /** Not proposed: too much is waiting. */
+        /** Not proposed: the node is overloaded. */
         OVERLOADED(2),
         /** Not proposed: the replica has failed or is closed. */
         FAILED(3),
@@ -95,20 +95,20 @@ final class RouterProtocol {
         }
     }
 
-    /** A request, decoded; the body is a copy. */
+    /** A decoded request. The body is a copy. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Request(int shard, int slot, int flags, WaitTerms terms, byte[] body) {}
 
-    /** A response, decoded; the body is a copy. */
+    /** A decoded response. The body is a copy. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Response(Status status, long term, @Nullable String leader, byte[] body) {}
 
-    /** Who owns slots, and who leads there as far as known. */
+    /** The owner of some slots, and its leader if known. */
     record Owner(Claim claim, long term, @Nullable String leader) {}
 
     private RouterProtocol() {}
 
-    /** Encodes a request; {@code slot} is what it is about, or {@link #NO_SLOT}. */
+    /** Encodes a request without wait terms. {@code slot} may be {@link #NO_SLOT}. */
     static byte[] request(int shard, int slot, int flags, byte[] body) {
         return request(shard, slot, flags, WaitTerms.UNSTATED, body);
     }
@@ -144,7 +144,7 @@ final class RouterProtocol {
         });
     }
 
-    /** The shard that a request is for, without reading the rest; -1 if it cannot be read. */
+    /** Returns the shard of a request without decoding the rest, or -1 if the request is truncated. */
     static int shardOf(ByteBuffer request) {
         return request.remaining() < REQUEST_HEADER ? -1 : request.getInt(request.position() + 1);
     }
@@ -177,7 +177,7 @@ final class RouterProtocol {
         return ByteReader.decode("blocker", body, Blocker::read);
     }
 
-    /** Encodes claims, as the body of a response; of too many the first. */
+    /** Encodes claims as the body of a response. Claims beyond the limit are omitted. */
     static byte[] claims(List<Owner> all) {
         List<Owner> owners = all.size() <= MAX_CLAIMS ? all : all.subList(0, MAX_CLAIMS);
         return ByteWriter.encode(out -> out.putByte(owners.size()).putEach(owners, owner -> write(owner, out)));
@@ -197,9 +197,9 @@ final class RouterProtocol {
     }
 
     /**
-     * Decodes claims; there are none in an empty body.
+     * Decodes claims. An empty body contains no claims.
      *
-     * @throws IllegalArgumentException if they are malformed
+     * @throws IllegalArgumentException if the claims are malformed
      */
     static List<Owner> decodeClaims(byte[] body) {
         if (body.length == 0) {
@@ -228,7 +228,7 @@ final class RouterProtocol {
     private static byte[] nameBytes(@Nullable String name) {
         byte[] utf8 = name == null ? NO_BODY : name.getBytes(UTF_8);
         if (name == null || utf8.length >= NO_LEADER) {
-            return new byte[] {(byte) NO_LEADER}; // only a hint; nodes have shorter names
+            return new byte[] {(byte) NO_LEADER}; // The name is only a hint, and valid node names are shorter.
         }
         byte[] bytes = new byte[1 + utf8.length];
         bytes[0] = (byte) utf8.length;

@@ -29,21 +29,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the operations that other nodes forward to this one, and hands on commands of nodes that do not reach the
- * leader themselves: a network may be broken between two nodes only.
+ * Serves the operations that other nodes forward to this node. Also relays the commands of nodes that cannot reach the
+ * leader, because a network can fail between just two nodes.
  */
 final class RouterServer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RouterServer.class);
 
-    /** As long as the asker waits; see ShardClient. */
+    /** Equal to the attempt timeout of {@link ShardClient}. */
     private static final long RELAY_TIMEOUT_NANOS = 2_000_000_000L;
 
     private final String self;
     private final Router router;
     private final Attempts.Calls calls;
     private final AtomicBoolean registered = new AtomicBoolean();
-    /** What the commands hold that are being served. */
+    /** Bounds the memory of the commands that are being served. */
     private final ByteBound room;
     /** Bounds the commands that wait for locks. They must not use up the room for the commands that release locks. */
     private final ByteBound waitingRoom;
@@ -56,7 +56,7 @@ final class RouterServer {
         this.waitingRoom = new ByteBound(maxBytes);
     }
 
-    /** Answers from now on; idempotent. */
+    /** Starts serving requests. Idempotent. */
     void register(BiConsumer<Integer, RpcHandler> handlers) {
         if (registered.getAndSet(true)) {
             return;
@@ -68,7 +68,7 @@ final class RouterServer {
     private void write(String from, ByteBuffer payload, Responder responder) {
         int bytes = payload.remaining();
         if (!room.take(bytes)) {
-            // Before anything of it is copied: there may be no memory for that.
+            // Refuse the command before it is copied, because there may be no memory for a copy.
             ShardClient client = router.client(RouterProtocol.shardOf(payload));
             responder.reply(
                     client == null
@@ -85,7 +85,7 @@ final class RouterServer {
         }
     }
 
-    /** Gives back a command's room with its answer. */
+    /** Releases a command's memory reservation when the command is answered. */
     private final class Served implements Responder {
 
         private final Responder responder;
@@ -135,8 +135,7 @@ final class RouterServer {
         }
         Command command;
         try {
-            // An entry that cannot be read would end every replica that applies it, again after each restart. Damage is
-            // not to be expected from a node, but commands of a newer version are.
+            // An entry that cannot be decoded, such as a command of a newer version, would stop every replica.
             command = CommandCodec.decode(request.body()).command();
         } catch (MalformedMessageException e) {
             malformed(from, responder, e);
@@ -180,12 +179,12 @@ final class RouterServer {
 
             @Override
             public void applied(Object result) {
-                responder.ended(); // first, as there may be no memory for the answer
+                responder.ended(); // Release first, because encoding the answer may run out of memory.
                 if (result instanceof CommandResult.WrongShard && request.slot() != RouterProtocol.NO_SLOT) {
                     responder.reply(wrongShard(List.of(request.slot())));
                     return;
                 }
-                // Whoever applies its own proposal led the term in which it was made.
+                // A replica that applies its own proposal was the leader, so the response needs no leader hint.
                 responder.reply(
                         RouterProtocol.response(Status.OK, 0, null, ResultCodec.encode((CommandResult) result)));
             }
@@ -204,7 +203,9 @@ final class RouterServer {
         });
     }
 
-    /** Whether the command is on its way to the leader, whose answer will be this node's. */
+    /**
+     * Relays the command to the leader if the client has asked for that, and returns whether the command was relayed.
+     */
     private boolean relay(String from, Request request, ShardRoute route, Served responder) {
         String leader = route.leader();
         if ((request.flags() & RouterProtocol.FLAG_RELAY) == 0
@@ -214,7 +215,7 @@ final class RouterServer {
                 || !calls.reaches(leader)) {
             return false;
         }
-        // Without the flag: it goes on once at most.
+        // The relay flag is dropped, so that a command is relayed at most once.
         byte[] command = RouterProtocol.request(request.shard(), request.slot(), 0, request.terms(), request.body());
         calls.call(leader, RpcMethods.WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
             @Override
@@ -294,7 +295,7 @@ final class RouterServer {
         });
     }
 
-    /** The shard does not own these slots; who does, as far as this node knows, for an asker whose table is older. */
+    /** Encodes a response that names the owners of the slots, for a client whose route table is older. */
     private byte[] wrongShard(List<Integer> slots) {
         return RouterProtocol.response(Status.WRONG_SHARD, 0, null, RouterProtocol.claims(owners(slots)));
     }

@@ -22,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's way to one shard: tries operations there until they have an answer. Lives on one loop, the one of the
- * local replica if there is one, so that a command for a local leader costs a single thread hand-over.
+ * Sends this node's operations to one shard, and retries them until they have a result. The client runs on the event
+ * loop of the local replica if there is one, so that a command for a local leader changes threads only once.
  *
- * <p>When the slot of an operation has become another shard's, the operation goes on there (ADR 0014). A command that
- * may have been applied keeps session and number: the new owner has a copy of what the old one remembers of the
- * session, and applies what neither knows. It stays in the session's window here until it has ended there, so that
- * nothing acknowledges it before. A command that was certainly not applied takes a new number there.
+ * <p>If an operation's slot moves to another shard, the operation continues there (ADR 0014). A command that may have
+ * been applied keeps its session and sequence number, because the new owner has a copy of the session's results. Such a
+ * command stays in the session's window until it ends, so that no other command acknowledges it. A command that has
+ * certainly not been applied gets a new number at the new shard.
  */
 final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
@@ -51,7 +51,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     private final Routes routes;
     private final Backoff backoff;
     private final Attempts attempts;
-    private final PendingOperations underway;
+    private final PendingOperations pending;
     private final ClientSession session;
     private final Failures failures;
     private boolean retired;
@@ -74,7 +74,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         this.routes = routes;
         this.backoff = backoff;
         this.attempts = new Attempts(self, route, loop, calls, routes, this, local);
-        this.underway = new PendingOperations(loop, this);
+        this.pending = new PendingOperations(loop, this);
         this.session = new ClientSession(self, route, loop, this);
         this.failures = new Failures(self, route);
     }
@@ -92,7 +92,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         return attempts.local();
     }
 
-    /** This node's session at the shard, which belongs to the loop. */
+    /** Returns this node's session at the shard. Only the event loop may use the session. */
     ClientSession session() {
         return session;
     }
@@ -101,12 +101,12 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         return closed;
     }
 
-    /** Whether the shard owns nothing any more. */
+    /** Returns whether the shard no longer owns any slots. */
     boolean isRetired() {
         return retired;
     }
 
-    /** Starts an operation, or goes on with one that comes from another shard; on the loop. */
+    /** Starts an operation, or continues an operation from another shard. Must be called on the event loop. */
     void take(ShardOperation operation) {
         if (closed) {
             admission.release(operation);
@@ -119,9 +119,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         operation.attemptsHere = 0;
         operation.misses = 0;
         operation.ticket = WaitTerms.NO_TICKET;
-        underway.add(operation);
+        pending.add(operation);
         if (retired && isDivided(operation)) {
-            divideAnew((ShardOperation.Read) operation);
+            divideAgain((ShardOperation.Read) operation);
         } else if (retired && operation.slot == ShardOperation.NO_SLOT) {
             finish(operation);
             operation.fail(new UnavailableException(failures.where() + ": the shard has been removed"));
@@ -130,7 +130,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    /** Tries an operation that is here, once; on the loop. */
+    /** Makes one attempt of an operation that this client holds. Must be called on the event loop. */
     void attempt(ShardOperation operation) {
         ShardClient owner = ownerOf(operation);
         if (owner != this) {
@@ -139,7 +139,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
         long now = loop.nowNanos();
         if (now - operation.deadlineNanos >= 0) {
-            expire(operation); // nobody waits for it any more, and there is enough to do
+            expire(operation); // The caller has stopped waiting, so an attempt would only add load.
             return;
         }
         if (operation instanceof ShardOperation.Write write) {
@@ -156,7 +156,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
         byte[] envelope = operation instanceof ShardOperation.Write write ? session.encode(write) : NO_ENVELOPE;
         if (envelope.length > CommandLimits.MAX_COMMAND_BYTES && operation.attempts == 0) {
-            // In the log it could not be sent to the other replicas, for ever.
+            // An entry of this size could never be replicated.
             finish(operation);
             operation.fail(new InvalidRequestException(
                     Reason.INVALID_ARGUMENT,
@@ -179,7 +179,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    // ---- operations whose slot is another shard's
+    // ---- operations whose slot has moved
 
     private ShardClient ownerOf(ShardOperation operation) {
         if (operation.slot == ShardOperation.NO_SLOT) {
@@ -195,7 +195,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     private void move(ShardOperation operation, ShardClient owner) {
-        underway.remove(operation);
+        pending.remove(operation);
         if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             write.maybeApplied |= write.attemptPending;
@@ -208,7 +208,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         try {
             owner.loop.execute(() -> owner.take(operation));
         } catch (RejectedExecutionException e) {
-            // The node is being closed, and with it every client.
+            // The node is closing, and so are all its clients.
             boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
             operation.done = true;
             admission.release(operation);
@@ -221,7 +221,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     private void onWrongShard(ShardOperation operation) {
         if (isDivided(operation)) {
             if (routes.table() != ((ShardOperation.Read) operation).dividedBy) {
-                divideAnew((ShardOperation.Read) operation);
+                divideAgain((ShardOperation.Read) operation);
                 return;
             }
         } else {
@@ -237,23 +237,24 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         retryIn(operation, backoff.afterMiss(operation.misses));
     }
 
-    private void divideAnew(ShardOperation.Read read) {
+    private void divideAgain(ShardOperation.Read read) {
         finish(read);
         read.completion.success(new QueryResult.WrongShard(route.ownershipEpoch()));
     }
 
     /**
-     * Lets go on elsewhere what would not be served here any more; on the loop. What waits for an answer waits on: most
-     * often it comes, and then it is known whether it had an effect.
+     * Moves the operations whose slots now belong to other shards. An operation with a pending attempt stays until the
+     * attempt ends, because the answer usually shows whether the operation had an effect. Must be called on the event
+     * loop.
      */
     void routesChanged() {
-        for (ShardOperation operation : underway.all()) {
+        for (ShardOperation operation : pending.all()) {
             if (operation.done || operation.holder != this || operation.attemptPending) {
                 continue;
             }
             if (isDivided(operation)) {
                 if (retired || operation.misses > 0) {
-                    divideAnew((ShardOperation.Read) operation);
+                    divideAgain((ShardOperation.Read) operation);
                 }
             } else {
                 ShardClient owner = ownerOf(operation);
@@ -265,7 +266,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * The shard owns nothing any more: what is under way goes on elsewhere, and so does what still comes; on the loop.
+     * Moves current and future operations to other shards, because this shard no longer owns any slots. Must be called
+     * on the event loop.
      */
     void retire() {
         retired = true;
@@ -274,12 +276,12 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     private void leaveIfDone() {
-        if (retired && underway.isEmpty()) {
+        if (retired && pending.isEmpty()) {
             left = true;
         }
     }
 
-    /** Whether it is retired, and nothing was under way any more at some time since. Any thread. */
+    /** Returns whether the client is retired and its operations have ended. May be called from any thread. */
     boolean hasLeft() {
         return left;
     }
@@ -294,7 +296,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             @Nullable String hint,
             @Nullable CommandResult result) {
         if (write.holder != this) {
-            return; // it has gone on, and takes what happened here into account
+            return; // The command has moved to another shard, which treats this attempt as unknown.
         }
         if (status == Status.UNKNOWN) {
             write.maybeApplied = true;
@@ -354,7 +356,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    /** The shard has forgotten our session, or never knew it. */
+    /** Handles the answer that the shard does not know the command's session. */
     private void onSessionUnknown(ShardOperation.Write write) {
         session.unknown(write.sessionId);
         if (write.maybeApplied) {
@@ -402,7 +404,8 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * Hands the result over; if there is no memory for what is made of it, says so, or the caller would wait for ever.
+     * Delivers a result. If that fails, for example for lack of memory, the operation fails so that its caller does not
+     * wait forever.
      */
     private <T> void succeed(ShardOperation operation, Completion<T> completion, T result) {
         try {
@@ -416,8 +419,9 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * The query met a key that has expired by the leader's clock but not yet by the log's. Its death is made an event
-     * of the log before anybody is told of it, so that no replica with a slower clock can show it alive afterwards.
+     * Records an expiry in the log and then repeats the query. The query has found a key that has expired by the
+     * leader's clock but not by the log time. Without the log entry, a replica with a slower clock could still return
+     * the key later.
      */
     private void advanceTime(ShardOperation.Read read, long millis) {
         int asked = read.currentAttempt;
@@ -458,7 +462,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     private void retry(ShardOperation operation, Status status, @Nullable String hint) {
         failures.note(operation, status, attempts.lastAsked());
         String leader = route.leader();
-        // Straight on only to whom another node has named: an overloaded leader names itself.
+        // Retry immediately only if another node has named the leader. An overloaded leader names itself.
         boolean better = (status == Status.NOT_LEADER || status == Status.NOT_HERE)
                 && hint != null
                 && hint.equals(leader)
@@ -478,13 +482,13 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
                 session.admitWaiting();
             }
         }
-        underway.retryIn(operation, nanos);
+        pending.retryIn(operation, nanos);
     }
 
     private void finish(ShardOperation operation) {
         operation.done = true;
         admission.release(operation);
-        underway.remove(operation);
+        pending.remove(operation);
         if (operation instanceof ShardOperation.Write write) {
             session.ended(write);
         }
@@ -494,7 +498,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
 
     @Override
     public void tick(long nowNanos) {
-        List<ShardOperation> due = underway.due(nowNanos);
+        List<ShardOperation> due = pending.due(nowNanos);
         if (due.isEmpty()) {
             return;
         }
@@ -521,28 +525,28 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     }
 
     /**
-     * Another one leads than was known. What is at the old one, which may be dead or cut off, goes to the new one soon
-     * instead of when the attempt's time is over; sessions make that harmless. Any thread.
+     * Lets the attempts at the former leader, which may be dead or cut off, time out early. Sessions make the retries
+     * safe. May be called from any thread.
      */
     void leaderLearned() {
-        loop.executeUnlessEnded(() -> underway.leaderChanged(route.leader()));
+        loop.executeUnlessEnded(() -> pending.leaderChanged(route.leader()));
     }
 
-    /** There is a replica here from now on; on the loop. */
+    /** Starts using a local replica. Must be called on the event loop. */
     void localAdded(ShardEndpoint endpoint) {
         attempts.local(endpoint);
     }
 
-    /** The local replica is gone for good; go on through others; on the loop. */
+    /** Stops using the local replica. Must be called on the event loop. */
     void localGone() {
         attempts.local(null);
         route.forget(self);
     }
 
-    /** Fails all that is under way; on the loop. */
+    /** Fails all operations in progress. Must be called on the event loop. */
     void close(String reason) {
         closed = true;
-        for (ShardOperation operation : underway.all()) {
+        for (ShardOperation operation : pending.all()) {
             if (operation.done) {
                 continue;
             }
@@ -552,7 +556,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
             admission.release(operation);
             operation.fail(Failures.of(maybeApplied, failures.where() + ": " + reason));
         }
-        underway.clear();
+        pending.clear();
         session.clear();
     }
 }

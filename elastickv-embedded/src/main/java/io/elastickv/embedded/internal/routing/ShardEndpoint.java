@@ -24,21 +24,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The service of the local replica of one shard: proposes commands and answers queries, for the local router as for
- * forwarded ones. Called on the group's loop, but for {@link #queryLocally}.
+ * Proposes commands and answers queries at the local replica of a shard, both for this node and for other nodes. Except
+ * for {@link #queryLocally}, the methods must be called on the group's event loop.
  */
 public final class ShardEndpoint {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardEndpoint.class);
-    /** Reading so many keys is better not done on an event loop. */
+    /** A query for more keys than this does not run on an event loop. */
     private static final int MANY_KEYS = 256;
 
-    /** Told the outcome of a query, exactly once, on any thread; must not block. */
+    /** Receives the outcome of a query exactly once, on any thread. The methods must not block. */
     interface QueryReply {
-        /** The answer. */
+        /** Called with the query's result. */
         void answered(QueryResult result);
 
-        /** No answer. */
+        /** Called if the replica cannot answer the query. */
         void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint);
     }
 
@@ -67,9 +67,9 @@ public final class ShardEndpoint {
     private final LeaderQueue queue;
 
     /**
-     * Makes the service.
+     * Creates the endpoint of a replica.
      *
-     * @param readers runs queries that may take long
+     * @param readers runs the queries that may take long
      */
     public ShardEndpoint(ReplicaGroup group, ShardStateMachine stateMachine, Executor readers) {
         this.group = group;
@@ -79,20 +79,17 @@ public final class ShardEndpoint {
         this.queue = new LeaderQueue(group, stateMachine);
     }
 
-    /** The replica. */
+    /** Returns the replica. */
     public ReplicaGroup group() {
         return group;
     }
 
-    /**
-     * These keys are relieved from now on, and no others: their writes are admitted by a token bucket each. On the
-     * loop.
-     */
+    /** Replaces the set of relieved keys. A token bucket limits the writes to each of these keys. */
     public void relieve(Collection<Bytes> keys) {
         relief.relieve(keys, group.loop().nowNanos());
     }
 
-    /** The keys that are relieved now. On the loop. */
+    /** Returns the keys whose writes are currently limited. */
     public Set<Bytes> relieved() {
         return relief.keys();
     }
@@ -184,7 +181,7 @@ public final class ShardEndpoint {
         }
     }
 
-    /** Answers {@code query} with the state as it is; on any thread. */
+    /** Answers a query from the local state, which may be stale. May be called from any thread. */
     void queryLocally(Query query, QueryReply reply) {
         if (group.status().failed() || group.status().stateLost()) {
             reply.refused(ProposalCallback.Refusal.FAILED, null);

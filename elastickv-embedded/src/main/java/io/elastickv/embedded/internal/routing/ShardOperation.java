@@ -9,22 +9,25 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation under way: owned by the client of the shard that it is at, on that client's loop. When its slot has
- * become another shard's it goes to that one's client, with all that is known of it.
+ * An operation in progress. The client of the operation's current shard owns the object and uses it on that client's
+ * event loop. If the slot moves to another shard, the object is handed to that shard's client.
  */
 abstract class ShardOperation {
 
-    /** In place of a slot: it is for a shard, whatever that owns. */
+    /** Used instead of a slot if the operation addresses a shard, whichever slots the shard owns. */
     static final int NO_SLOT = -1;
 
     final int slot;
     final long startNanos;
     final long deadlineNanos;
-    /** Whose it is now; null on its way from one to another. Others only compare it with themselves. */
+    /**
+     * The client that owns the operation, or null during a handover. Other clients only compare the field with
+     * themselves.
+     */
     @Nullable
     ShardClient holder;
 
-    /** The list that it is in, and its neighbours there. */
+    /** The list that contains the operation. The next two fields link the list. */
     @Nullable
     PendingOperations list;
 
@@ -35,28 +38,30 @@ abstract class ShardOperation {
     ShardOperation next;
 
     int attempts;
-    /** The attempts at the present shard. */
+    /** The number of attempts at the current shard since the last answer that the operation is waiting. */
     int attemptsHere;
-    /** How often the present shard has said that it does not own the slot. */
+    /** How often the current shard has answered that it does not own the slot. */
     int misses;
-    /** Counts the attempts handed on, so that a late answer to an abandoned attempt is recognised. */
+    /** Identifies the current attempt, so that a late answer to an abandoned attempt can be recognized. */
     int currentAttempt;
 
     boolean attemptPending;
-    /** Which other node the pending attempt is at because it may lead; null if it is elsewhere. */
+    /** The presumed leader to which the pending attempt was sent, or null if the attempt went elsewhere. */
     @Nullable
     String asked;
 
     long attemptDeadlineNanos;
     long retryAtNanos = Long.MIN_VALUE;
     boolean done;
-    /** What it holds of the router's admission in bytes; -1 for the library's own operations, which hold nothing. */
+    /**
+     * The bytes that the admission has counted for the operation, or -1 if the admission does not count the operation.
+     */
     int admittedBytes = -1;
-    /** Whether it waits for room until its deadline instead of being refused. */
+    /** Whether the operation waits for room until its deadline instead of being refused. */
     boolean patient;
     /** Whether the last refusal was for overload. */
     boolean overloaded;
-    /** What the last failed attempt said, for the message of the final error; empty if there was none. */
+    /** The reason why the last attempt failed, for the final error message, or an empty string. */
     String lastProblem = "";
 
     /** Whether every node understands {@link WaitTerms}. */
@@ -76,25 +81,25 @@ abstract class ShardOperation {
     static final class Write extends ShardOperation {
         final Command command;
         final Completion<CommandResult> completion;
-        /** 0 until it has a place in a session. */
+        /** The client session, or 0 while the command has no sequence number. */
         long sessionId;
 
-        /** When the session was opened, by the log's time of the shard that did. */
+        /** The time at which the session was opened, by the log time of the shard that opened it. */
         long openedMillis;
 
         long sequence;
-        /** Whether an attempt ended, or is, in a way that leaves open whether the command takes effect. */
+        /** Whether an earlier attempt has an unknown outcome. */
         boolean maybeApplied;
         /** Whether only the log may report a conflict, because an earlier attempt may have been applied. */
         boolean needsResultFromLog;
-        /** What it holds as a large command that is being sent; 0 for others. */
+        /** The bytes that are reserved while a large command is being sent, or 0. */
         int sendingBytes;
-        /** In whose session it is; it may be elsewhere itself. */
+        /** The session that numbered the command. The command may have moved to another shard since. */
         @Nullable
         ClientSession home;
-        /** What may be acknowledged with it as long as it is away from home: a lower bound. */
+        /** The acknowledgement that the command carries after it has moved to another shard. */
         long ackedBelow;
-        /** Where it is in that session; of the home's loop. */
+        /** The command's position in its session. Only the event loop of {@link #home} uses this field. */
         SessionWindow.@Nullable Place place;
 
         Write(int slot, Command command, long startNanos, long deadlineNanos, Completion<CommandResult> completion) {
@@ -113,11 +118,11 @@ abstract class ShardOperation {
     static final class Read extends ShardOperation {
         /** The query. A range query is replaced after it has advanced the log time. */
         Query query;
-        /** How old the answer may be: 0 for linearizable, {@link Long#MAX_VALUE} for whatever the replica has. */
+        /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */
         final long maxStalenessNanos;
         /**
-         * For a query about several slots, the table by which they were found to be in one shard: the query is not
-         * moved, its asker divides it anew by a newer table. Null for all other queries.
+         * For a query about several slots, the table according to which one shard owns them all. Such a query never
+         * moves to another shard. Its caller divides the query again instead. Null for all other queries.
          */
         final @Nullable RouteTable dividedBy;
 
