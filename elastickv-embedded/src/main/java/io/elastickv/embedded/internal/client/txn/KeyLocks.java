@@ -60,6 +60,7 @@ final class KeyLocks implements AutoCloseable {
 
     private final List<TwoPhaseCommit> intents = new ArrayList<>();
     private @Nullable Runnable cancelOnClose;
+    private boolean closed;
 
     KeyLocks(Store store, Coordinator coordinator, long deadlineNanos) {
         this.store = store.direct();
@@ -116,6 +117,9 @@ final class KeyLocks implements AutoCloseable {
     private CompletableFuture<Boolean> acquire(SlotRange shard, List<Lock> locks) {
         boolean inOrder;
         synchronized (this) {
+            if (closed) {
+                return CompletableFuture.completedFuture(false);
+            }
             inOrder = shards.isEmpty() || shards.lastEntry().getValue().last() < shard.first();
             shards.put(shard.first(), shard);
             releaseWhenNodeCloses();
@@ -140,6 +144,9 @@ final class KeyLocks implements AutoCloseable {
         keysFor(Purpose.READ, locks).forEach(key -> batches.require(key, Precondition.ALWAYS));
         TwoPhaseCommit part = coordinator.newLockingPart(batches);
         synchronized (this) {
+            if (closed) {
+                return CompletableFuture.completedFuture(false);
+            }
             intents.add(part);
             releaseWhenNodeCloses();
         }
@@ -170,7 +177,7 @@ final class KeyLocks implements AutoCloseable {
         }
     }
 
-    /** Releases the locks without waiting. Idempotent. */
+    /** Releases the locks without waiting, and stops a call of {@link #lock} that is in progress. Idempotent. */
     @Override
     public void close() {
         Futures.ignore(release(), "unlocking");
@@ -179,6 +186,7 @@ final class KeyLocks implements AutoCloseable {
     private CompletableFuture<?> release() {
         List<Supplier<CompletableFuture<?>>> releases = new ArrayList<>();
         synchronized (this) {
+            closed = true;
             if (cancelOnClose != null) {
                 cancelOnClose.run();
                 cancelOnClose = null;
