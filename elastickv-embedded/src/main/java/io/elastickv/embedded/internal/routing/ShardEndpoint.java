@@ -225,4 +225,8 @@ public final class ShardEndpoint {
         }
         reply.answered(result);
     }
+
+    public ShardStateMachine stateMachine() {
+        return stateMachine;
+    }
 }
