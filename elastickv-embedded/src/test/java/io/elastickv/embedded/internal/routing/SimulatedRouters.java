@@ -1,7 +1,12 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryCodec;
+import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
+import java.nio.ByteBuffer;
+import java.util.function.BiFunction;
 
 /** Gives the simulation access to the constructor of {@link Router} that replaces the network and the clock. */
 public final class SimulatedRouters {
@@ -20,6 +25,20 @@ public final class SimulatedRouters {
     }
 
     private SimulatedRouters() {}
+
+    /** Returns the response to a forwarded query after {@code change} has replaced the query's result. */
+    public static ByteBuffer changeResult(
+            byte[] request, ByteBuffer answer, BiFunction<Query, QueryResult, QueryResult> change) {
+        RouterProtocol.Response response = RouterProtocol.decodeResponse(answer.duplicate());
+        if (response.status() != RouterProtocol.Status.OK) {
+            return answer;
+        }
+        Query query = QueryCodec.decode(
+                RouterProtocol.decodeRequest(ByteBuffer.wrap(request)).body());
+        QueryResult changed = change.apply(query, QueryCodec.decodeResult(response.body()));
+        return ByteBuffer.wrap(RouterProtocol.response(
+                response.status(), response.term(), response.leader(), QueryCodec.encode(changed)));
+    }
 
     /** Creates a router that takes all time and randomness from {@code scheduler}. */
     public static Router create(String self, Transport transport, Scheduler scheduler) {

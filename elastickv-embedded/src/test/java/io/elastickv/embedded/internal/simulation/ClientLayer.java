@@ -3,13 +3,18 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
 import io.elastickv.api.Functions;
+import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.map.MapServices;
+import io.elastickv.embedded.internal.client.map.SizeBounds;
+import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Resolver;
 import io.elastickv.embedded.internal.client.txn.Transactions;
@@ -40,6 +45,7 @@ final class ClientLayer {
     private final Coordinators coordinators;
     private final ChangePolls polls;
     private final Resolver resolver;
+    private final MapServices maps;
 
     ClientLayer(SimProcess process, ServiceRun run, SplittableRandom random) {
         this.process = process;
@@ -55,6 +61,14 @@ final class ClientLayer {
         store = plain.with(transactions);
         resolver = new Resolver(store);
         polls = new ChangePolls(store.completingOn(callbacks), callbacks, () -> "simulation");
+        // The workloads take no snapshots of maps, so the maps need no backup service.
+        maps = new MapServices(
+                polls,
+                null,
+                transactions.executor(),
+                new SizeBounds(self, store.completingOn(callbacks)),
+                callbacks,
+                bodies);
         coordination = new NodeCoordination(self, store, callbacks, key -> watch(key, true));
         NodeFunctions nodeFunctions =
                 new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
@@ -107,6 +121,11 @@ final class ClientLayer {
         return coordination
                 .closeAsync()
                 .thenCompose(released -> coordinators.close(store).thenApply(ended -> released));
+    }
+
+    <P, S, V> PartitionedMap<P, S, V> partitionedMap(
+            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
+        return StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
     }
 
     Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {

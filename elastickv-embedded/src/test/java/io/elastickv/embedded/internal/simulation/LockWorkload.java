@@ -62,7 +62,7 @@ final class LockWorkload extends Workload {
 
     @Override
     void startCall(ClientLayer client) {
-        requests.removeIf(call -> call.ended != Long.MAX_VALUE || !call.client.isAlive());
+        requests.removeIf(call -> !call.isInProgress());
         if (requests.size() >= MAX_REQUESTS) {
             return;
         }

@@ -44,6 +44,12 @@ class PlantedBugsTest {
         search(bug, bug.mutation, 1, PartitionWorkload.PROPERTY);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aPlantedServiceBugIsFoundByItsSymptom(PlantedServiceBug bug) {
+        search(bug, bug.mutation, 1, bug.symptom);
+    }
+
     /** Runs seeds until one reports a violation whose message starts with {@code property}. */
     private static void search(Enum<?> bug, Mutation mutation, int firstSeed, String property) {
         String found = null;
@@ -53,10 +59,15 @@ class PlantedBugsTest {
         long began = System.nanoTime();
         while (true) {
             try {
-                new Simulation(new Scenario(seed, mutation, mutation.needsElasticity()), mutation, null).run();
+                Scenario scenario = mutation.workloads().isEmpty()
+                        ? new Scenario(seed, mutation, mutation.needsElasticity())
+                        : Scenario.withServices(seed, mutation);
+                new Simulation(scenario, mutation, null).run();
             } catch (Violation e) {
                 String message = String.valueOf(e.getMessage());
-                if (message.startsWith("liveness") && !mutation.onlyViolatesLiveness()) {
+                if (message.startsWith("liveness")
+                        && !mutation.onlyViolatesLiveness()
+                        && !property.startsWith("liveness")) {
                     stuck++;
                 } else if (message.startsWith(property)) {
                     found = message;

@@ -96,7 +96,7 @@ enum PlantedRangeBug {
         this.mutation = mutation;
     }
 
-    private static byte[] replacing(Envelope envelope, Command command) {
+    static byte[] replacing(Envelope envelope, Command command) {
         return CommandCodec.encode(new Envelope(
                 envelope.sessionId(),
                 envelope.openedMillis(),

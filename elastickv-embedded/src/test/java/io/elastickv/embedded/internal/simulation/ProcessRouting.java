@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.NodeStack;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
@@ -137,7 +138,9 @@ final class ProcessRouting implements SimulatedRouters.Transport {
         Rpc.call(process, simulation.node(peer), method, payload, timeoutNanos, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
-                callback.success(answer);
+                boolean mutated = method == RpcMethods.READ && simulation.mutation != Mutation.NONE;
+                callback.success(
+                        mutated ? SimulatedRouters.changeResult(payload, answer, simulation.mutation::answer) : answer);
                 process.wakeUp();
             }
 

@@ -96,6 +96,10 @@ final class ServiceCall {
         });
     }
 
+    boolean isInProgress() {
+        return ended == Long.MAX_VALUE && client.isAlive();
+    }
+
     /** Records that the call's transaction body or function has started. */
     void bodyRuns() {
         if (++bodyRuns == 2) {

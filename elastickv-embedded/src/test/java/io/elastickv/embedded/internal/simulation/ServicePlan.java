@@ -51,7 +51,8 @@ final class ServicePlan {
         lease = Duration.ofSeconds(1 + random.nextInt(4));
         burstCalls = 3 + random.nextInt(8);
         blockingBodies = random.nextInt(4) == 0;
-        upgradeNanos = random.nextInt(4) == 0 ? 1 + random.nextLong(scenario.faultyNanos) : 0;
+        upgradeNanos =
+                random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
     }
 
     @Override

@@ -54,7 +54,8 @@ final class ServiceRun {
             workloads.add(
                     switch (kind) {
                         case LISTS -> new ListWorkload(this, random.split());
-                        case BANK, RANGES -> new BankWorkload(this, random.split());
+                        case BANK -> new BankWorkload(this, random.split());
+                        case RANGES -> new RangeWorkload(this, random.split());
                         case LOCKS -> new LockWorkload(this, random.split());
                         case ELECTIONS -> new ElectionWorkload(this, random.split());
                         case EPHEMERAL_ENTRIES -> new EphemeralWorkload(this, random.split());

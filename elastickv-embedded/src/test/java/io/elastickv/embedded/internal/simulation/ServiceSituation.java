@@ -17,6 +17,8 @@ enum ServiceSituation {
     /** A call started while some nodes knew of cluster version 3 and others did not. */
     CALL_DURING_UPGRADE,
 
+    /** Two transactions that read the same ranges and inserted into them were in progress at once. */
+    CONCURRENT_RANGE_INSERTS,
     /** A lock was granted to a request that had started while another grant was held. */
     LOCK_HANDED_OVER,
     /** A lock was granted after its holder had died or lost its lease. */
