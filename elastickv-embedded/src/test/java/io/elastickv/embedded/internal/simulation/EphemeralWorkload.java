@@ -64,8 +64,7 @@ final class EphemeralWorkload extends Workload {
         Entry entry = new Entry(client, Bytes.utf8("member{" + anyOf(List.of("a", "b", "c")) + "}" + entries.size()));
         entries.add(entry);
         Coordination coordination = client.coordination.view().withLease(run.plan.lease);
-        ServiceCall call = run.call(client, "ephemeral put of " + entry.key.toUtf8());
-        (client.isUpgraded() ? call : call.withoutTimeout())
+        run.call(client, "ephemeral put of " + entry.key.toUtf8())
                 .async(() -> coordination.putEphemeralAsync(entry.key, EPHEMERAL), handle -> {
                     entry.open = handle;
                     Futures.ignore(handle.ended().thenRun(() -> entry.open = null), "observing an entry");

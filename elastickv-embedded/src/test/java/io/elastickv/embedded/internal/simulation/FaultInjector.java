@@ -24,12 +24,15 @@ final class FaultInjector {
 
     void plan() {
         for (Fault fault : simulation.scenario.faults) {
-            if (simulation.happens(fault)) {
-                time.at(fault.atNanos(), () -> {
-                    if (!simulation.healed) {
-                        happen(fault);
-                    }
-                });
+            Runnable inject = () -> {
+                if (simulation.happens(fault) && !simulation.healed) {
+                    happen(fault);
+                }
+            };
+            if (simulation.services != null) {
+                simulation.services.triggers.plan(fault, inject);
+            } else if (simulation.happens(fault)) {
+                time.at(fault.atNanos(), inject);
             }
         }
     }
@@ -187,8 +190,8 @@ final class FaultInjector {
     }
 
     private void jump(Node node, SplittableRandom random) {
-        if (simulation.scenario.services) {
-            node.wallOffsetMillis = random.nextLong(-500, 500);
+        if (simulation.services != null) {
+            node.wallOffsetMillis = simulation.services.plan.clockOffsetMillis(random);
             return;
         }
         long[] reach = {10, 1_000, 60_000, 3_600_000};

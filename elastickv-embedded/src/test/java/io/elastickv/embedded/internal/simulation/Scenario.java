@@ -90,10 +90,10 @@ final class Scenario {
         this(seed, mutation, elastic, false);
     }
 
-    /** Returns a scenario for the services. Splits and merges are expensive, so only one seed in eight has them. */
+    /** Returns a scenario for the services. Splits and merges are expensive, so only one seed in ten has them. */
     static Scenario withServices(long seed, Mutation mutation) {
         return new Scenario(
-                seed, mutation, mutation == Mutation.NONE ? seed % 8 == 0 : mutation.needsElasticity(), true);
+                seed, mutation, mutation == Mutation.NONE ? seed % 10 == 0 : mutation.needsElasticity(), true);
     }
 
     /** Returns an equal scenario without a mutation. A scenario can be run only once. */
@@ -118,7 +118,9 @@ final class Scenario {
         lanesPerClient = 1 + random.nextInt(3);
         thinkNanos = (random.nextInt(4) == 0 ? 40 : 250) * MILLI;
         electionNanos = (random.nextInt(4) == 0 ? 300 : 1_000) * MILLI;
-        faultyNanos = services ? 5 * SECOND + 4 * electionNanos : (thinkNanos < 100 * MILLI ? 12 : 25) * electionNanos;
+        faultyNanos = services
+                ? (elastic ? 5 : 3) * SECOND + 3 * electionNanos
+                : (thinkNanos < 100 * MILLI ? 12 : 25) * electionNanos;
         shortWrites = random.nextInt(4) == 0;
         segmentBytes = (16 << random.nextInt(3)) << 10;
         sessionLimits = random.nextInt(4) == 0 && !services

@@ -41,6 +41,8 @@ final class ServicePlan {
     /** The time at which the cluster activates cluster version 3, or 0 if that version is active from the start. */
     final long upgradeNanos;
 
+    private final long maxClockOffsetMillis;
+
     ServicePlan(Scenario scenario, Mutation mutation, SplittableRandom random) {
         Kind[] kinds = Kind.values();
         workloads.addAll(mutation.workloads());
@@ -48,17 +50,30 @@ final class ServicePlan {
             workloads.add(kinds[random.nextInt(kinds.length)]);
         }
         timeout = Duration.ofSeconds(random.nextBoolean() ? 3 : 10);
-        lease = Duration.ofSeconds(1 + random.nextInt(4));
+        lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
         blockingBodies = random.nextInt(4) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
+        if (upgradeNanos > 0) {
+            // The locks of cluster version 2 exclude each other only if the clocks differ by less than a tenth of the
+            // lease.
+            maxClockOffsetMillis = lease.toMillis() / 25;
+        } else {
+            // The watched keys must have expired when the run ends.
+            maxClockOffsetMillis = random.nextInt(4) == 0 && !workloads.contains(Kind.WATCHES) ? 10_000 : 500;
+        }
+    }
+
+    /** Returns a random error of a wall clock. */
+    long clockOffsetMillis(SplittableRandom random) {
+        return random.nextLong(-maxClockOffsetMillis, maxClockOffsetMillis);
     }
 
     @Override
     public String toString() {
         return workloads + ", timeout " + timeout.toSeconds() + " s, lease " + lease.toSeconds() + " s"
-                + (blockingBodies ? ", blocking bodies" : "")
+                + ", clocks within " + 2 * maxClockOffsetMillis + " ms" + (blockingBodies ? ", blocking bodies" : "")
                 + (upgradeNanos == 0 ? "" : ", upgrade at " + upgradeNanos / MILLI + " ms");
     }
 }

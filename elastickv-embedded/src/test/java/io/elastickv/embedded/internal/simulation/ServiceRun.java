@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the workloads of the services in one {@link Simulation}. Calls start in bursts, so that they contend with each
- * other. A burst precedes each fault by a few milliseconds, so that the fault hits calls that are in progress.
+ * other.
  */
 final class ServiceRun {
 
@@ -33,6 +33,7 @@ final class ServiceRun {
     final CallerThreads threads;
     final TransactionCalls transactions;
     final Leftovers leftovers;
+    final FaultTriggers triggers;
     final Map<ServiceSituation, Long> situations = new EnumMap<>(ServiceSituation.class);
     long successfulCalls;
 
@@ -50,6 +51,7 @@ final class ServiceRun {
         threads = new CallerThreads(simulation.oracle);
         transactions = new TransactionCalls(this, random.split());
         leftovers = new Leftovers(simulation);
+        triggers = new FaultTriggers(simulation, this::burst);
         for (ServicePlan.Kind kind : plan.workloads) {
             workloads.add(
                     switch (kind) {
@@ -66,13 +68,9 @@ final class ServiceRun {
 
     // ---- events of the simulation
 
-    /** Schedules the calls for the time in which faults occur. */
+    /** Sets the wall clocks, and schedules the bursts that do not belong to a fault. */
     void begin() {
-        for (Fault fault : simulation.scenario.faults) {
-            long leadNanos =
-                    random.nextLong(4 * (simulation.scenario.maxDelayNanos + simulation.scenario.maxSyncNanos));
-            simulation.time.at(fault.atNanos() - leadNanos, this::burst);
-        }
+        simulation.nodes.forEach(node -> node.wallOffsetMillis = plan.clockOffsetMillis(random));
         for (long at = 0; at < simulation.scenario.faultyNanos + SECOND; at += random.nextLong(2 * SECOND)) {
             simulation.time.at(at, this::burst);
         }
@@ -99,6 +97,7 @@ final class ServiceRun {
 
     /** Called when the first replica of a group has applied a log entry. */
     void applied(Replica replica, long index, byte[] payload, Object result) {
+        triggers.applied(payload);
         trace(() -> "shard " + replica.groupId + " applies entry " + index + " on " + replica.process.node.name + ": "
                 + CommandCodec.decode(payload).command() + " -> " + result);
     }

@@ -314,7 +314,7 @@ final class Simulation {
         adminRequests.end();
         note(-1);
         // The clients continue for a while on the healthy cluster.
-        runFor(services == null ? 3 * scenario.electionNanos : 3 * SECOND);
+        runFor(services == null ? 3 * scenario.electionNanos : 2_200 * MILLI);
         clientsActive = false;
         long deadline = time.now() + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS;
         long asked = time.now();
