@@ -332,6 +332,28 @@ final class TransactionReadsIT extends ServicesFixture {
     }
 
     @Test
+    void aFunctionReadsUndeclaredKeysAndRangesOfItsSlotWithoutRequests() {
+        PartitionedMap<String, Long, Long> map = partitioned("local");
+        fill(map, "p", 100);
+        AtomicLong requests = new AtomicLong();
+        cluster.running()
+                .forEach(member -> member.functions().registerTransaction("sum", (tx, keys, argument) -> {
+                    long before = member.callMetrics().operations();
+                    long sum = LongStream.range(0, 50)
+                            .map(i -> tx.get(map, at("p", i)).orElseThrow())
+                            .sum();
+                    sum += tx.list(map.partition("p").from(50L), 100).stream()
+                            .mapToLong(Map.Entry::getValue)
+                            .sum();
+                    requests.set(member.callMetrics().operations() - before);
+                    return b("" + sum);
+                }));
+        assertThat(client.functions().transact("sum", List.of(map.storeKey(at("p", -1))), Bytes.empty()))
+                .isEqualTo(b("4950"));
+        assertThat(requests).as("only those of background work").hasValueLessThan(10);
+    }
+
+    @Test
     void rangesShowTheOwnWritesLikeASortedMap() {
         PartitionedMap<String, Long, Long> map = partitioned("model");
         NavigableMap<Long, Long> model = new TreeMap<>();

@@ -28,6 +28,8 @@ import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.Scheduler;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -217,6 +219,14 @@ public final class Store {
         return future(ShardCalls.since(
                 ClusterVersion.SECOND,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+    }
+
+    /** Returns the local replica of the shard that owns a slot, or null if this node has none. */
+    public @Nullable ShardStateMachine localReplica(int slot) {
+        RouteTable table = router.table();
+        ShardEndpoint local =
+                table == null ? null : router.endpoint(table.ofSlot(slot).id());
+        return local == null ? null : local.stateMachine();
     }
 
     /** Sends a range query to the shard that owns the query's slot. */

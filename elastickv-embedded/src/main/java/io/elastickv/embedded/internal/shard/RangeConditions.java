@@ -25,7 +25,7 @@ final class RangeConditions {
                 || store.read(slot, reader -> matches(reader, expected, nowMillis));
     }
 
-    private static boolean matches(SlotReader reader, RangeUnchanged expected, long nowMillis) {
+    static boolean matches(SlotReader reader, RangeUnchanged expected, long nowMillis) {
         RangeUnchanged found = RangeUnchanged.empty(expected.keys());
         KeyInterval rest = KeyRanges.accessible(expected.keys());
         while (!rest.isEmpty() && found.count() <= expected.count()) {

@@ -15,6 +15,12 @@ public interface SlotReader {
     /** Returns the log time, which is the largest timestamp of the commands whose changes this view includes. */
     long logTimeMillis();
 
+    /**
+     * Returns the number of changes that this object has undergone, which is 0 only for an empty slot. Two reads see
+     * the same entries if they get the same object and the same number.
+     */
+    long changeCount();
+
     /** Returns the entry of a key, or null if the slot has no such key. */
     @Nullable
     StoredValue get(byte[] key);

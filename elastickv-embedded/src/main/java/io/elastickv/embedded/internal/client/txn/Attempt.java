@@ -122,7 +122,7 @@ final class Attempt implements AutoCloseable {
                 missing.add(key);
             }
         }
-        if (!conflicted && !missing.isEmpty()) {
+        if (!conflicted && !missing.isEmpty() && !draft.reads.tryReadLocally(store, missing, wallMillis())) {
             conflicted = !fetch(missing, withValues ? ReadSet.ALL_VALUES : 0, callDeadlineNanos);
         }
         draft.readKeys.addAll(keys);
@@ -151,6 +151,9 @@ final class Attempt implements AutoCloseable {
      */
     void readRange(KeyInterval keys, boolean reverse, int needed, long callDeadlineNanos) {
         checkNotConflicted();
+        if (draft.reads.tryReadRangeLocally(store, keys, reverse, needed, wallMillis())) {
+            return;
+        }
         Store inTime = store.until(callDeadlineNanos);
         conflicted = (isLocking() && !lockRange(keys))
                 || !inTime.await(false, here -> draft.reads.readRange(here.direct(), keys, reverse, needed));
@@ -176,7 +179,9 @@ final class Attempt implements AutoCloseable {
 
     /** Returns whether the results of the bodies are final only after {@link #commit}. */
     boolean needsCommit() {
-        return draft.hasWrites() || !draft.fences.isEmpty() || (unconfirmed && !draft.readKeys.isEmpty());
+        return draft.hasWrites()
+                || !draft.fences.isEmpty()
+                || (unconfirmed && (!draft.readKeys.isEmpty() || draft.reads.hasUsedRanges()));
     }
 
     /** Commits the draft. The result is false after a conflict, or if a fence is not held. */

@@ -74,6 +74,10 @@ final class RangeReads implements RecordedRead {
         return fetched.containedHead(keys, reverse);
     }
 
+    boolean isUsed() {
+        return !used.intervals().isEmpty();
+    }
+
     boolean isFetched(byte[] key) {
         return fetched.contains(key);
     }

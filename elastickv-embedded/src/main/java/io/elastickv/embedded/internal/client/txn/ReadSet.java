@@ -7,6 +7,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangePage;
@@ -19,6 +20,8 @@ import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.shard.LocalSlot;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -57,6 +60,9 @@ final class ReadSet {
 
     /** Whether the snapshot has moved, and some shards have yet to confirm it. A failed read can leave this state. */
     private boolean confirming;
+
+    /** The source of further reads after {@link #readUnconfirmed}, until a read needs the regular queries. */
+    private @Nullable LocalSlot local;
 
     static boolean areInOneSlot(Collection<Bytes> keys) {
         return keys.stream().mapToInt(KeySlot::of).distinct().count() == 1;
@@ -102,6 +108,11 @@ final class ReadSet {
         return below == null || below.getValue().lastSlot() < slot
                 ? 0
                 : below.getValue().nowMillis();
+    }
+
+    /** Returns whether a result depends on a range. */
+    boolean hasUsedRanges() {
+        return rangesBySlot.values().stream().anyMatch(RangeReads::isUsed);
     }
 
     /** Returns the ranges that were read in the slot of a key, or null if there are none. */
@@ -158,20 +169,70 @@ final class ReadSet {
 
     /** Makes the first read, for keys of one slot, from a replica that may be behind. The commit validates the read. */
     CompletableFuture<Boolean> readUnconfirmed(Store store, Collection<Bytes> wanted) {
+        int slot = KeySlot.of(wanted.iterator().next());
+        ShardStateMachine replica = store.localReplica(slot);
+        local = replica == null ? null : new LocalSlot(replica, slot);
         return readPlainly(store, wanted, ReadConsistency.local());
     }
 
+    /**
+     * Tries to add keys to an unconfirmed snapshot on the calling thread, without a request. If the result is false,
+     * the caller must use {@link #read}.
+     */
+    boolean tryReadLocally(Store store, List<Bytes> wanted, long clockMillis) {
+        LocalSlot source = local;
+        if (source == null || !wanted.stream().allMatch(key -> KeySlot.of(key) == source.slot())) {
+            return false;
+        }
+        List<byte[]> arrays = distinctArrays(wanted);
+        LocalSlot.Result result = source.read(arrays, null, this::requirements, clockMillis);
+        if (result != null) {
+            addAll(shardOf(store, source.slot()), arrays, result.values());
+        }
+        return result != null;
+    }
+
+    /** Like {@link #tryReadLocally}, but for {@link #readRange}. */
+    boolean tryReadRangeLocally(Store store, KeyInterval interval, boolean reverse, int needed, long clockMillis) {
+        LocalSlot source = local;
+        RangeReads ranges = rangesOf(interval);
+        if (source == null || ranges.slot != source.slot() || !store.isActive(ClusterVersion.THIRD)) {
+            return false;
+        }
+        RangeQuery.Page query = ranges.nextPage(interval, reverse, needed);
+        LocalSlot.Result result = source.read(List.of(), query, this::requirements, clockMillis);
+        if (result != null) {
+            ranges.add(query, Objects.requireNonNull(result.page()));
+            shardOf(store, ranges.slot).add(ranges);
+        }
+        return result != null;
+    }
+
+    private List<Command.Requirement> requirements() {
+        return shardsByFirstSlot.values().stream()
+                .flatMap(ShardReads::all)
+                .flatMap(read -> read.requirements().stream())
+                .toList();
+    }
+
+    private static List<byte[]> distinctArrays(Collection<Bytes> wanted) {
+        return wanted.stream().distinct().map(UnsafeBytes::array).toList();
+    }
+
     private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> wanted, ReadConsistency consistency) {
-        List<byte[]> arrays = wanted.stream().distinct().map(UnsafeBytes::array).toList();
+        List<byte[]> arrays = distinctArrays(wanted);
         int slot = KeySlot.of(arrays.get(0));
         return store.readKeys(slot, arrays, consistency).thenApply(found -> {
-            ShardReads shard = shardOf(store, slot);
-            for (int i = 0; i < arrays.size(); i++) {
-                StoredValue value = found.values().get(i);
-                add(shard, new RecordedRead.OfKey(arrays.get(i), value, value == null ? 0 : value.value().length));
-            }
+            addAll(shardOf(store, slot), arrays, found.values());
             return true;
         });
+    }
+
+    private void addAll(ShardReads shard, List<byte[]> arrays, List<@Nullable StoredValue> values) {
+        for (int i = 0; i < arrays.size(); i++) {
+            StoredValue value = values.get(i);
+            add(shard, new RecordedRead.OfKey(arrays.get(i), value, value == null ? 0 : value.value().length));
+        }
     }
 
     private void add(ShardReads shard, RecordedRead.OfKey read) {
@@ -230,6 +291,7 @@ final class ReadSet {
         private int confirmingRounds;
 
         Fetch(Store store, int maxValueBytes, RangeQuery.@Nullable Page missingPage) {
+            local = null;
             this.store = store;
             this.deadlineNanos = store.deadlineNanos();
             this.maxValueBytes = maxValueBytes;

@@ -84,7 +84,7 @@ final class ShardReads {
                 : Found.wholeSlot(((RangeReads) read).slot);
     }
 
-    private Stream<RecordedRead> all() {
+    Stream<RecordedRead> all() {
         return reads.values().stream().flatMap(List::stream);
     }
 

@@ -11,6 +11,11 @@ import org.jspecify.annotations.Nullable;
 record EmptySlot(long logTimeMillis) implements SlotReader {
 
     @Override
+    public long changeCount() {
+        return 0;
+    }
+
+    @Override
     public @Nullable StoredValue get(byte[] key) {
         return null;
     }

@@ -40,6 +40,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
     private @Nullable ArrayDeque<KeyTree> deadKeys;
 
     private SlotTable table;
+    private long changeCount;
     private long systemKeys;
     private long dataBytes;
     private long indexBytes;
@@ -58,6 +59,11 @@ final class Slot implements SlotReader, KeyTree.Pages {
     @Override
     public long logTimeMillis() {
         return table.logTimeMillis.getAcquire();
+    }
+
+    @Override
+    public long changeCount() {
+        return changeCount;
     }
 
     @Override
@@ -163,6 +169,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     /** Inserts or replaces an entry, and returns whether the key is new. */
     boolean put(byte[] key, byte[] value, long version, long expiresAtMillis) {
+        changeCount++;
         EntryInfo old = bucket.put(key, value, version, expiresAtMillis);
         boolean added = (old == null || deadKeys != null) && keys.add(key);
         if (added) {
@@ -180,6 +187,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     /** Changes an entry's expiry time, and returns whether the key exists. */
     boolean setExpiry(byte[] key, long expiresAtMillis) {
+        changeCount++;
         EntryInfo old = mayBeLive(key) ? bucket.setExpiry(key, expiresAtMillis) : null;
         if (old != null) {
             changeExpiry(key, old.expiresAtMillis(), expiresAtMillis);
@@ -193,6 +201,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
         if (!keys.remove(key)) {
             return null;
         }
+        changeCount++;
         countKeys(-1, ReservedKeys.isSystem(key) ? -1 : 0);
         byte[] group = GroupCounts.prefixOf(key);
         if (group != null) {
@@ -203,6 +212,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     /** Turns the entries of an interval into dead entries, and returns their keys. The slot owns the returned tree. */
     KeyTree cut(KeyInterval interval) {
+        changeCount++;
         KeyTree removed = keys.cut(interval);
         countKeys(-removed.size(), 0);
         // The keys of a group are adjacent, so one step covers a whole group.
