@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.time.Duration;
@@ -41,6 +44,14 @@ final class TransactionReadsBeforeUpgradeIT {
                 });
                 assertThat(attempts).hasValue(2);
             }
+
+            store.put(b("expiring"), b("abc"), PutOptions.defaults().expiry(Expiry.after(Duration.ofHours(1))));
+            store.transact(tx -> {
+                KeyInfo info = tx.metadata(b("expiring")).orElseThrow();
+                assertThat(info.valueLength()).isEqualTo(3);
+                assertThat(info.timeToLive().orElseThrow()).isBetween(Duration.ofMinutes(50), Duration.ofHours(1));
+                return assertThat(tx.get(b("expiring"))).contains(b("abc"));
+            });
 
             assertThatExceptionOfType(UnavailableException.class)
                     .isThrownBy(() -> store.withTimeout(Duration.ofMillis(500))

@@ -6,12 +6,14 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -37,6 +39,7 @@ final class Attempt implements AutoCloseable {
     private final @Nullable KeyLocks locks;
 
     private @Nullable RangeLocks rangeLocks;
+    private OptionalLong leaderClockOffset = OptionalLong.empty();
     private boolean conflicted;
 
     /** Whether the draft was read from a replica that may be behind, so that even a read-only draft needs a commit. */
@@ -65,6 +68,27 @@ final class Attempt implements AutoCloseable {
 
     long wallMillis() {
         return coordinators.nowMillis();
+    }
+
+    /** Returns the time of the leader of a key's shard as far as it is known, and otherwise this node's time. */
+    long leaderMillis(Bytes key) {
+        long reported = draft.reads.leaderMillis(key);
+        return reported != 0 ? reported : wallMillis() + leaderClockOffset.orElse(0);
+    }
+
+    /**
+     * Derives the leader's clock from a key that has an expiry, because the queries of earlier cluster versions do not
+     * report that clock. Blocks at most once per attempt.
+     */
+    void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
+        if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
+            leaderClockOffset = OptionalLong.of(store.until(callDeadlineNanos)
+                    .await(false, here -> here.async().metadata(expiringKey))
+                    .flatMap(info ->
+                            info.timeToLive().flatMap(left -> info.expiresAt().map(end -> end.minus(left))))
+                    .map(leaderTime -> leaderTime.toEpochMilli() - wallMillis())
+                    .orElse(0L));
+        }
     }
 
     boolean isLocking() {

@@ -145,14 +145,9 @@ final class DraftTransaction implements Transaction {
         StoredValue stored = write.expiry() instanceof ExpiryChange.Keep ? stored(key, false) : null;
         long expiresAtMillis = write.expiry() instanceof ExpiryChange.At at
                 ? Math.max(1, at.epochMillis())
-                : ExpiryChange.timeAfter(write.expiry(), stored == null ? 0 : stored.expiresAtMillis(), nowMillis(key));
+                : ExpiryChange.timeAfter(
+                        write.expiry(), stored == null ? 0 : stored.expiresAtMillis(), attempt.leaderMillis(key));
         return new StoredValue(UnsafeBytes.array(value), write.version(), expiresAtMillis);
-    }
-
-    /** Returns the time of the leader of a key's shard if a read has reported it, and otherwise this node's time. */
-    private long nowMillis(Bytes key) {
-        long leaderMillis = draft.reads.leaderMillis(key);
-        return leaderMillis != 0 ? leaderMillis : attempt.wallMillis();
     }
 
     @Override
@@ -164,13 +159,16 @@ final class DraftTransaction implements Transaction {
         }
         Draft.Write write = latestWrite(key);
         long expiresAtMillis = entry.expiresAtMillis();
+        if (write == null && expiresAtMillis != 0) {
+            attempt.measureLeaderClock(key, deadlineNanos);
+        }
         return Optional.of(new KeyInfo(
                 entry.version(),
                 write == null || write.keepsStoredValue() ? draft.reads.valueLength(key) : entry.value().length,
                 ApiMapping.toApiValue(entry).expiresAt(),
                 expiresAtMillis == 0
                         ? Optional.empty()
-                        : Optional.of(Duration.ofMillis(Math.max(1, expiresAtMillis - nowMillis(key))))));
+                        : Optional.of(Duration.ofMillis(Math.max(1, expiresAtMillis - attempt.leaderMillis(key))))));
     }
 
     @Override

@@ -306,7 +306,7 @@ final class ReadSet {
                     .forEach((shard, wanted) -> requests.add(
                             third
                                     ? shard.request(wanted, maxValueBytes, missingPage, confirming)
-                                    : shard.requestWithoutJournal(wanted)));
+                                    : shard.requestWithoutJournal(wanted, maxValueBytes)));
             if (requests.isEmpty()) {
                 confirming = false;
                 return CompletableFuture.completedFuture(true);

@@ -142,8 +142,8 @@ final class ShardReads {
     }
 
     /** Returns the next query for the second cluster version, which either reads keys or checks all earlier reads. */
-    Request requestWithoutJournal(List<byte[]> keys) {
-        return request(keys, Integer.MAX_VALUE, null, true, keys.isEmpty());
+    Request requestWithoutJournal(List<byte[]> keys, int maxValueBytes) {
+        return request(keys, maxValueBytes, null, true, keys.isEmpty());
     }
 
     private Request request(

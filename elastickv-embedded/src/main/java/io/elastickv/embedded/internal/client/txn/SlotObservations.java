@@ -1,12 +1,14 @@
 package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
 import io.elastickv.embedded.internal.command.TransactionAnswer.KeyState;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Observed;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
 import io.elastickv.embedded.internal.command.TransactionQuery;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -23,15 +25,26 @@ final class SlotObservations {
                 ? query.keys()
                 : query.checks().stream().map(check -> check.read().key()).toList();
         return store.read(new TransactionQuery.Observe(query.slot(), keys, reading, false), Observed.class)
-                .thenApply(answer -> reading ? asValues(answer) : asVerdicts(query.checks(), answer));
+                .thenApply(answer ->
+                        reading ? asValues(answer, query.maxValueBytes()) : asVerdicts(query.checks(), answer));
     }
 
-    /** The answer does not reveal when a key expired or got another expiry, so no key counts as unchanged. */
-    private static Found asValues(Observed answer) {
-        List<KeyState> values = answer.keys().stream()
-                .map(Observed.Seen::value)
-                .map(value -> new KeyState(value, value == null ? 0 : value.value().length, Long.MAX_VALUE))
-                .toList();
+    /**
+     * Converts an answer, and drops the values that the caller does not want to keep in memory. The answer does not
+     * reveal when a key expired or got another expiry, so no key counts as unchanged.
+     */
+    private static Found asValues(Observed answer, int maxValueBytes) {
+        List<KeyState> values = new ArrayList<>();
+        long bytes = 0;
+        for (Observed.Seen seen : answer.keys()) {
+            StoredValue value = seen.value();
+            int length = value == null ? 0 : value.value().length;
+            bytes += length;
+            if (value != null && bytes > maxValueBytes) {
+                value = new StoredValue(new byte[0], value.version(), value.expiresAtMillis());
+            }
+            values.add(new KeyState(value, length, Long.MAX_VALUE));
+        }
         return new Found(answer.version(), 0, values, null, List.of(), null);
     }
 
