@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.RangeQuery.Page;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +48,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
             int lastSlot,
             List<byte[]> keys,
             int maxValueBytes,
-            RangeQuery.@Nullable Page page,
+            @Nullable Page page,
             List<Check> checks,
             long changesAfter,
             long asOfMillis)
@@ -90,7 +91,7 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
                     Fields.slot(in),
                     Fields.keys(in),
                     in.getVarint(Integer.MAX_VALUE),
-                    in.getBoolean() ? RangeQuery.Page.read(in) : null,
+                    in.getBoolean() ? Page.read(in) : null,
                     in.getList(in.getCount(4), () -> Check.read(in)),
                     in.getZigzag(),
                     in.getVarint());
