@@ -57,18 +57,22 @@ final class Acquisition {
     }
 
     private void attempt() {
-        if (stopped) {
-            return;
-        }
-        Claim sent;
+        long joinByNanos = store.deadlineNanos();
+        tickets.requests.submit(wanted.slot(), () -> send(joinByNanos));
+    }
+
+    private CompletableFuture<?> send(long joinByNanos) {
         try {
-            sent = tickets.request(wanted, waitNanos > 0);
+            if (!stopped) {
+                Claim sent = tickets.request(wanted, waitNanos > 0, joinByNanos);
+                claim = sent;
+                Futures.consume(sent.answered, answer -> answered(sent, answer), this::requestFailed);
+                return sent.answered;
+            }
         } catch (UnavailableException | OverloadedException e) {
             fail(e);
-            return;
         }
-        claim = sent;
-        Futures.consume(sent.answered, answer -> answered(sent, answer), this::requestFailed);
+        return CompletableFuture.completedFuture(false);
     }
 
     private void answered(Claim sent, long answer) {
@@ -113,7 +117,7 @@ final class Acquisition {
     }
 
     private void requestFailed(Throwable failure) {
-        if (hasQueued && waitNanos > 0 && !tickets.hasEnded()) {
+        if (!stopped && hasQueued && waitNanos > 0 && !tickets.hasEnded()) {
             store.after(Claim.RETRY_NANOS, this::attempt);
         } else {
             fail(new UnavailableException("could not acquire " + wanted.name() + ": " + failure.getMessage(), failure));

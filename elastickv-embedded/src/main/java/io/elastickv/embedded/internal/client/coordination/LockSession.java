@@ -35,6 +35,7 @@ final class LockSession {
     private final long leaseNanos;
     private final Consumer<LockSession> onIdle;
     private final SessionPolls polls;
+    private final RequestWindow releases;
 
     /** The claims by ticket ID. A claim stays here until the shard has confirmed its release. */
     private final Map<Long, SessionClaim> claims = new LinkedHashMap<>();
@@ -54,6 +55,7 @@ final class LockSession {
         this.store = store;
         this.leaseNanos = leaseNanos;
         this.onIdle = onIdle;
+        this.releases = new RequestWindow(store);
         this.polls = new SessionPolls(store, id, this::onNews);
     }
 
@@ -71,13 +73,18 @@ final class LockSession {
         /** Never gives up, because the session's other tickets may keep renewing the record that covers this ticket. */
         @Override
         void sendRelease() {
-            Futures.consume(
-                    store.write(new CoordinationCommand.Release(slot, id, ticket.id())), done -> gone(), failure -> {
-                        released.complete(false);
-                        if (!store.hasEnded()) {
-                            store.after(RETRY_NANOS, this::sendRelease);
-                        }
-                    });
+            long deadlineNanos = store.deadlineNanos();
+            releases.submit(slot, () -> {
+                CompletableFuture<?> sent =
+                        store.until(deadlineNanos).write(new CoordinationCommand.Release(slot, id, ticket.id()));
+                Futures.consume(sent, done -> gone(), failure -> {
+                    released.complete(false);
+                    if (!store.hasEnded()) {
+                        store.after(RETRY_NANOS, this::sendRelease);
+                    }
+                });
+                return sent;
+            });
         }
 
         @Override

@@ -21,9 +21,9 @@ final class OwnLeaseClaim extends Claim {
         Futures.ignore(over.thenRun(() -> cancelTick.run()), "stopping the renewals of a ticket");
     }
 
-    void request(boolean waits) {
+    void request(boolean waits, long deadlineNanos) {
         Futures.consume(
-                send(waits ? Action.QUEUE : Action.TRY),
+                send(store.until(deadlineNanos), waits ? Action.QUEUE : Action.TRY),
                 answer -> {
                     if (onAnswer(answer)) {
                         tickLater();
@@ -33,14 +33,14 @@ final class OwnLeaseClaim extends Claim {
                 this::onRequestFailed);
     }
 
-    private CompletableFuture<Long> send(Action action) {
-        return store.write(new LeaseCommand(wanted.slot(), wanted.encodedName(), action, ticket))
+    private CompletableFuture<Long> send(Store through, Action action) {
+        return through.write(new LeaseCommand(wanted.slot(), wanted.encodedName(), action, ticket))
                 .thenApply(result -> ((CoordinationResult.Leased) result).token());
     }
 
     private CompletableFuture<Long> renew() {
         long sentNanos = store.nanoTime();
-        return send(Action.RENEW).thenApply(answer -> {
+        return send(store, Action.RENEW).thenApply(answer -> {
             if (answer < Ticket.WAITING) {
                 gone();
             } else {
@@ -88,7 +88,7 @@ final class OwnLeaseClaim extends Claim {
     }
 
     private void releaseUntil(long leaseOverNanos) {
-        Futures.consume(send(Action.RELEASE), answer -> gone(), failure -> {
+        Futures.consume(send(store, Action.RELEASE), answer -> gone(), failure -> {
             released.complete(false);
             if (!store.hasEnded() && store.nanoTime() - leaseOverNanos < 0) {
                 store.after(RETRY_NANOS, () -> releaseUntil(leaseOverNanos));

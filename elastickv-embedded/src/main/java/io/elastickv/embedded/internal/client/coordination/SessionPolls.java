@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.client.coordination;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
@@ -63,7 +62,7 @@ final class SessionPolls {
         while (slot != null && slot <= lastSlot && !store.hasEnded()) {
             Poll poll = covering(slot);
             if (poll == null) {
-                SlotRange shard = shardOf(slot);
+                SlotRange shard = RequestWindow.shardOf(store, slot);
                 poll = start(slot, shard.first(), shard.last(), 0);
             }
             slot = ticketsBySlot.higherKey(poll.lastSlot);
@@ -75,13 +74,6 @@ final class SessionPolls {
                 .filter(poll -> poll.firstSlot <= slot && slot <= poll.lastSlot)
                 .findFirst()
                 .orElse(null);
-    }
-
-    private SlotRange shardOf(int slot) {
-        return store.byOwner(0, KeySlot.COUNT - 1).stream()
-                .filter(range -> range.first() <= slot && slot <= range.last())
-                .findFirst()
-                .orElseGet(() -> new SlotRange(slot, slot));
     }
 
     private Poll start(int slot, int firstSlot, int lastSlot, long afterVersion) {

@@ -38,6 +38,9 @@ final class Tickets {
     /** Completes its futures and runs its timers on the serial executor. */
     final Store store;
 
+    /** Paces the requests for permits. */
+    final RequestWindow requests;
+
     private final String node;
     private final Map<Duration, LockSession> sessions = new LinkedHashMap<>();
     private final Set<Claim> withOwnLease = new LinkedHashSet<>();
@@ -46,6 +49,7 @@ final class Tickets {
 
     Tickets(Store store, String node) {
         this.store = store.completingOn(new SerialExecutor());
+        this.requests = new RequestWindow(this.store);
         this.node = node;
     }
 
@@ -72,20 +76,20 @@ final class Tickets {
     }
 
     /** Sends a request for permits. */
-    Claim request(Wanted wanted, boolean waits) {
+    Claim request(Wanted wanted, boolean waits, long deadlineNanos) {
         checkRoom();
         if (sessionsRequired || store.isActive(ClusterVersion.THIRD)) {
             LockSession session = session(wanted.lease());
             Ticket ticket = wanted.ticket(session.nextTicketId(), node);
             CoordinationCommand acquire = new CoordinationCommand.Acquire(
                     wanted.slot(), session.id, ticket, wanted.encodedName(), waits, UnsafeBytes.array(wanted.value()));
-            return session.add(acquire, Router.ALWAYS_ADMITTED, store.deadlineNanos(), ticket, wanted.description());
+            return session.add(acquire, Router.ALWAYS_ADMITTED, deadlineNanos, ticket, wanted.description());
         }
         OwnLeaseClaim claim =
                 new OwnLeaseClaim(store, wanted.ticket(store.scheduler().randomId() | 1, node), wanted);
         withOwnLease.add(claim);
         Futures.ignore(claim.released.thenRun(() -> withOwnLease.remove(claim)), "forgetting a released ticket");
-        claim.request(waits);
+        claim.request(waits, deadlineNanos);
         return claim;
     }
 
