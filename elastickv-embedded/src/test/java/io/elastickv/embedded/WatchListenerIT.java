@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests what happens to a watch whose listener throws an exception. */
 final class WatchListenerIT extends ServicesFixture {
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.watch");
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.client.watch");
     private final List<String> logged = new CopyOnWriteArrayList<>();
     private final List<Long> received = new CopyOnWriteArrayList<>();
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
