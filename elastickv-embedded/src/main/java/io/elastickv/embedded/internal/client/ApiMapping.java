@@ -27,7 +27,10 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Arguments of the API checked and made commands' parts; results of commands made the API's. */
+/**
+ * Validates the arguments of the public API and converts them to parts of commands. Also converts the results of
+ * commands to API types.
+ */
 public final class ApiMapping {
 
     private ApiMapping() {}
@@ -104,7 +107,7 @@ public final class ApiMapping {
         return Collections.unmodifiableList(wrapped);
     }
 
-    // ---- checks
+    // ---- Argument validation
 
     public static byte[] checkKey(Bytes key) {
         byte[] bytes = UnsafeBytes.array(key);
@@ -131,7 +134,7 @@ public final class ApiMapping {
     }
 
     static void checkBatchBytes(long bytes) {
-        // A single largest value with the longest key must pass.
+        // The limit must allow a single entry with the longest key and the largest value.
         if (bytes > Limits.MAX_BATCH_BYTES + Limits.MAX_KEY_BYTES) {
             throw invalid(
                     Reason.INVALID_ARGUMENT,
@@ -139,12 +142,12 @@ public final class ApiMapping {
         }
     }
 
-    /** What a condition carries. */
+    /** Returns the size in bytes of the condition's expected value, or 0 if the condition has no value. */
     static int bytesOf(Condition condition) {
         return condition instanceof Condition.ValueIs is ? is.value().length() : 0;
     }
 
-    /** A command on one key must fit into a message between nodes. */
+    /** Checks that a single-key command of the given size fits into a message between nodes, and returns the size. */
     static int checkCommandBytes(long bytes) {
         if (bytes > CommandLimits.MAX_COMMAND_BYTES) {
             throw invalid(
@@ -169,7 +172,7 @@ public final class ApiMapping {
         return invalid(Reason.INVALID_ARGUMENT, message);
     }
 
-    /** Of a lock, a latch and the like. */
+    /** Validates the name of a lock, a latch or a similar object, and returns the name in UTF-8. */
     public static byte[] checkName(String name) {
         byte[] bytes = name.getBytes(UTF_8);
         if (bytes.length == 0 || bytes.length > LeaseCommand.MAX_NAME_BYTES) {

@@ -31,7 +31,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The asynchronous view. Futures complete on the callback executor, those of one loop iteration in one task. */
+/**
+ * Implements the asynchronous key-value API. Futures complete on the callback executor. The futures that finish in one
+ * iteration of an event loop are completed together in one task.
+ */
 final class AsyncStore implements AsyncKeyValueStore {
 
     private final Store store;

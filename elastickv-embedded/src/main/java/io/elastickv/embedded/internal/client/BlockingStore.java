@@ -31,7 +31,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The blocking view: the caller's thread waits for the loop itself, without another hand-over. */
+/**
+ * Implements the blocking key-value API. For a simple operation, the event loop wakes the calling thread directly,
+ * without a handoff through the callback executor.
+ */
 final class BlockingStore implements KeyValueStore {
 
     private final Store store;
@@ -57,7 +60,7 @@ final class BlockingStore implements KeyValueStore {
         return waiter.await();
     }
 
-    /** A caller's thread, waiting. */
+    /** Parks the calling thread until an operation completes. */
     private static final class Waiter<T extends @Nullable Object> implements Completion<T> {
 
         private final Thread thread = Thread.currentThread();
@@ -94,7 +97,7 @@ final class BlockingStore implements KeyValueStore {
             }
             ElastickvException cause = failure;
             if (cause != null) {
-                // The stack of the caller is what helps, and it is not the loop's.
+                // The caller's stack trace is more useful than the stack trace of the event loop.
                 cause.setStackTrace(Thread.currentThread().getStackTrace());
                 throw cause;
             }

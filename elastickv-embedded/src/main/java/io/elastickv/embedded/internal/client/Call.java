@@ -3,9 +3,12 @@ package io.elastickv.embedded.internal.client;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Requests;
 
-/** An operation of the API, checked and ready to start: what the blocking and the asynchronous view share. */
+/**
+ * An API operation whose arguments have been validated and that is ready to start. The blocking API and the
+ * asynchronous API run the same calls.
+ */
 public interface Call<T> {
 
-    /** Starts it; {@code completion} is told its end. */
+    /** Starts the operation. The outcome is passed to {@code completion}. */
     void start(Requests requests, long deadlineNanos, Completion<T> completion);
 }

@@ -13,10 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs callbacks on an executor, one task for as many as are waiting: an event loop that completes hundreds of
- * operations in one iteration wakes the executor once. While one task is busy with slow callbacks, what comes later is
- * given to another thread of the executor; and so is, by {@link #help}, what the task has taken already, as a callback
- * may wait for one that is behind it. Thread-safe.
+ * Runs callbacks on an executor in batches. An event loop that completes hundreds of operations in one iteration
+ * therefore wakes the executor only once.
+ *
+ * <p>While a batch is busy with slow callbacks, new callbacks run on another thread of the executor. A callback may
+ * also wait for a later callback of its own batch, so {@link #help} hands the rest of a stalled batch to another
+ * thread. This class is thread-safe.
  */
 public final class CallbackBatcher implements Runnable {
 
@@ -26,19 +28,19 @@ public final class CallbackBatcher implements Runnable {
     private final Executor executor;
     private final MpscUnboundedAtomicArrayQueue<Runnable> queue = new MpscUnboundedAtomicArrayQueue<>(256);
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private final Set<Taken> running = ConcurrentHashMap.newKeySet();
+    private final Set<Batch> running = ConcurrentHashMap.newKeySet();
 
-    /** Set for threads that call {@link #flush}. */
+    /** Set for the threads whose callbacks are held back until {@link #flush} is called. */
     private final ThreadLocal<@Nullable Boolean> batching = new ThreadLocal<>();
 
-    /** What one task has taken. Normally it alone runs all of it. */
-    private static final class Taken implements Runnable {
+    /** The callbacks that one executor task has taken from the queue. Normally that task runs all of them. */
+    private static final class Batch implements Runnable {
         private final List<Runnable> callbacks;
         private final AtomicInteger next = new AtomicInteger();
-        /** Where it was when {@link #help} last looked. */
+        /** The value of {@code next} at the previous call of {@link #help}. */
         private int seen = -1;
 
-        Taken(List<Runnable> callbacks) {
+        Batch(List<Runnable> callbacks) {
             this.callbacks = callbacks;
         }
 
@@ -54,12 +56,12 @@ public final class CallbackBatcher implements Runnable {
         }
     }
 
-    /** A batcher on {@code executor}, which refuses only if there is no thread to be had. */
+    /** Creates a batcher. The executor must reject a task only if the executor cannot obtain a thread. */
     public CallbackBatcher(Executor executor) {
         this.executor = executor;
     }
 
-    /** Runs {@code callback}, soon. */
+    /** Queues a callback to run on the executor. */
     public void add(Runnable callback) {
         queue.offer(callback);
         if (batching.get() == null) {
@@ -68,14 +70,14 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * What this thread adds waits for its next {@link #flush} from now on: for event loops, whose other work must not
-     * wait while the threads of the callers take the processor.
+     * Makes the callbacks that the current thread adds from now on wait until the next {@link #flush}. Event loops use
+     * this mode so that the woken application threads do not take the CPU before the loop has finished its iteration.
      */
     public void batchThoseOfThisThread() {
         batching.set(true);
     }
 
-    /** Runs what waits, soon. */
+    /** Submits the queued callbacks to the executor. */
     public void flush() {
         if (!queue.isEmpty()) {
             schedule();
@@ -87,7 +89,8 @@ public final class CallbackBatcher implements Runnable {
             try {
                 executor.execute(this);
             } catch (RuntimeException | Error e) {
-                // Not here: this thread may be an event loop, which no callback may block.
+                // Do not run the callbacks on this thread. It may be an event loop, which a
+                // callback must never block.
                 scheduled.set(false);
                 LOG.warn("completion callbacks are delayed because the executor could not provide a thread", e);
             }
@@ -101,37 +104,38 @@ public final class CallbackBatcher implements Runnable {
         while (callbacks.size() < MAX_PER_TASK && (next = queue.poll()) != null) {
             callbacks.add(next);
         }
-        // Only now may another thread take what comes later, so that the queue always has a single consumer.
+        // Clear the flag only after polling, so that the queue never has more than one consumer.
         scheduled.set(false);
         if (!queue.isEmpty()) {
             schedule();
         }
-        Taken taken = new Taken(callbacks);
+        Batch batch = new Batch(callbacks);
         if (callbacks.size() > 1) {
-            running.add(taken);
+            running.add(batch);
         }
         try {
-            taken.run();
+            batch.run();
         } finally {
-            running.remove(taken);
+            running.remove(batch);
         }
     }
 
     /**
-     * Gives to other threads what waits behind a callback that has not ended since the last call, and what found no
-     * thread. To be called every now and then, by one thread at a time.
+     * Hands the remaining callbacks of each batch that has made no progress since the previous call to another thread.
+     * Also resubmits the callbacks for which the executor had no thread. Must be called periodically, by one thread at
+     * a time.
      */
     public void help() {
-        for (Taken taken : running) {
-            int next = taken.next.get();
-            if (next == taken.seen && next < taken.callbacks.size()) {
+        for (Batch batch : running) {
+            int next = batch.next.get();
+            if (next == batch.seen && next < batch.callbacks.size()) {
                 try {
-                    executor.execute(taken);
+                    executor.execute(batch);
                 } catch (RuntimeException | Error e) {
                     LOG.debug("callbacks are queued behind a slow callback, and the executor has no extra thread", e);
                 }
             }
-            taken.seen = next;
+            batch.seen = next;
         }
         flush();
     }

@@ -9,8 +9,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Runs the stages of a future on the thread that waits for it. So what takes several steps is written once, with
- * futures, and its blocking form needs no other thread and runs the caller's code where the caller is.
+ * An executor that runs the stages of a future on the thread that waits for the future. An operation with several steps
+ * can therefore be written once, with futures. The blocking form of the operation needs no additional thread, and runs
+ * application code on the calling thread.
  */
 final class CallerThread implements Executor {
     private final BlockingQueue<Runnable> stages;
@@ -37,7 +38,10 @@ final class CallerThread implements Executor {
         stages.add(stage);
     }
 
-    /** After an interrupt the remaining stages do not run, and the future is cancelled. */
+    /**
+     * Runs queued stages until the future completes, and returns the future's result. If the thread is interrupted, the
+     * future is cancelled and the remaining stages do not run.
+     */
     <T> T await(CompletableFuture<T> future, boolean changes) {
         CompletableFuture<T> unused = future.whenComplete((value, failure) -> execute(() -> {}));
         try {
@@ -51,7 +55,8 @@ final class CallerThread implements Executor {
             throw interrupted(changes);
         } catch (CompletionException e) {
             if (e.getCause() instanceof ElastickvException ours) {
-                ours.fillInStackTrace(); // the caller's helps, not the loop's
+                // The caller's stack trace is more useful than the stack trace of the event loop.
+                ours.fillInStackTrace();
             }
             if (e.getCause() instanceof Error error) {
                 throw error;

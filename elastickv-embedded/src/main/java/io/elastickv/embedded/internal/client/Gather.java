@@ -8,8 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the parts of an operation on several shards together; completes when all parts have. Thread-safe: parts may
- * complete on different loops; what they collect is seen by whoever builds the result.
+ * Combines the parts of an operation that spans several shards, and completes when all parts have completed.
+ *
+ * <p>This class is thread-safe. The parts may complete on different event loops, and the data that they collect is
+ * visible to the thread that builds the result.
  */
 final class Gather<T> {
 
@@ -21,10 +23,10 @@ final class Gather<T> {
     private @Nullable ElastickvException failure;
 
     /**
-     * Waits for {@code parts} parts.
+     * Creates an instance that waits for the given number of parts.
      *
-     * @param changes whether the parts change data, so that a failure of one beside the success of another leaves a
-     *     part of the effect behind
+     * @param changes whether the parts modify data; if so, a mix of successful and failed parts is reported as an
+     *     {@link OutcomeUnknownException}, because the operation has partly taken effect
      */
     Gather(int parts, boolean changes, Completion<T> completion, Supplier<T> result) {
         this.missing = parts;
@@ -33,7 +35,10 @@ final class Gather<T> {
         this.result = result;
     }
 
-    /** The completion of one part; {@code collect} is called under a lock, one part at a time. */
+    /**
+     * Returns the completion for one part. The {@code collect} callback receives the part's result under a lock, so the
+     * callbacks of different parts never run concurrently.
+     */
     <P> Completion<P> part(Consumer<P> collect) {
         return new Completion<>() {
             @Override

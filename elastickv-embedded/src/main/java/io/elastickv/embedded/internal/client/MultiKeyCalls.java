@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The operations of the API on several keys. */
+/** Creates the calls for the API operations that use several keys. */
 public final class MultiKeyCalls {
 
     private MultiKeyCalls() {}
@@ -68,11 +68,11 @@ public final class MultiKeyCalls {
     }
 
     /**
-     * Reads {@code keys} from their shards; those of a shard that does not own all of its part any more are divided
-     * anew.
+     * Reads the keys from their shards into {@code found}. If a shard no longer owns all the keys that it was asked
+     * for, those keys are grouped by shard again and retried.
      *
-     * @param divisible whether they may be read at different times, and so in halves if they are too much for one
-     *     answer
+     * @param divisible whether the keys may be read at different times, which allows a request to be split in half if
+     *     its response would be too large
      */
     private static void getFrom(
             Requests requests,
@@ -133,7 +133,7 @@ public final class MultiKeyCalls {
         });
     }
 
-    /** Goes on with {@code next} after a success, and fails as {@code end} otherwise. */
+    /** Returns a completion that runs {@code next} on success and passes a failure on to {@code end}. */
     private static Completion<Boolean> whenDone(Completion<Boolean> end, Runnable next) {
         return new Completion<>() {
             @Override

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Calls on one shard: a command or a query, and what becomes of its result. */
+/** Creates calls that send one command or query to one shard and convert the result. */
 final class ShardCalls {
 
     private ShardCalls() {}
@@ -33,7 +33,10 @@ final class ShardCalls {
                 () -> requests.write(slot, command, bytes, deadlineNanos, expecting(type, mapped(map, completion))));
     }
 
-    /** A call whose command came with this cluster version; see {@link Router#whenActive}. */
+    /**
+     * Returns a call that starts {@code call} only if the given cluster version is active. See
+     * {@link Router#whenActive}.
+     */
     static <T> Call<T> since(int version, Call<T> call) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
@@ -65,8 +68,8 @@ final class ShardCalls {
     }
 
     /**
-     * Takes results of the one type that is expected; of all others there is only the one that {@link #unexpected}
-     * tells.
+     * Returns a completion that passes on results of the expected type. Any other result becomes the failure that
+     * {@link #unexpected} returns.
      */
     static <S, R extends S> Completion<S> expecting(Class<R> type, Completion<R> completion) {
         return new Completion<>() {
@@ -86,7 +89,12 @@ final class ShardCalls {
         };
     }
 
-    /** Of these there is only that what was asked for is too much, but for nodes of another version. */
+    /**
+     * Returns the exception for a result of an unexpected type. Normally the only such result is {@code TooLarge}.
+     * Other types can come only from a node that runs a different version.
+     *
+     * @param slot the slot to name in the message, or -1 for none
+     */
     static ElastickvException unexpected(int slot, Object result) {
         if (result instanceof CommandResult.TooLarge || result instanceof QueryResult.TooLarge) {
             return ApiMapping.invalid(

@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.command.Precondition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A batch of the API, checked, as a command; without its fences. */
+/** A validated {@link Batch}, converted to a command for one slot. The command does not include the batch's fences. */
 public record SlotBatch(int slot, Command.AtomicBatch command, int bytes) {
     public static SlotBatch of(Batch batch) {
         List<Command.Requirement> requirements = new ArrayList<>();

@@ -10,9 +10,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes that a call on many keys comes to, one for each slot. No more of them are under way at once than half of
- * what the node admits, the others begin as these end: a call must not be refused in part for what it has under way
- * itself. Thread-safe once it is started.
+ * Runs the writes of a multi-key call, one write per slot.
+ *
+ * <p>The writes in flight use at most half of the node's admission limits, and the remaining writes start as earlier
+ * writes finish. Otherwise a large call could exhaust the limits by itself and be partly rejected. This class is
+ * thread-safe once {@link #start} has been called.
  */
 final class SlotWrites {
 
@@ -23,11 +25,14 @@ final class SlotWrites {
     private final int maxParts;
     private final long maxBytes;
     private final ArrayDeque<Part> waiting = new ArrayDeque<>();
-    /** How often somebody wanted to start some; whoever makes it 1 does it, for all who come meanwhile. */
-    private final AtomicInteger wanted = new AtomicInteger();
+    /**
+     * Counts the requests to start queued writes. The thread that raises the count from 0 to 1 starts the writes, also
+     * on behalf of the threads that arrive in the meantime.
+     */
+    private final AtomicInteger drainRequests = new AtomicInteger();
 
-    private int underWay;
-    private long bytesUnderWay;
+    private int inFlight;
+    private long bytesInFlight;
 
     SlotWrites(Requests requests, long deadlineNanos) {
         this.requests = requests;
@@ -36,14 +41,15 @@ final class SlotWrites {
         this.maxBytes = requests.maxBytes() / 2;
     }
 
-    /** Adds one, before the start. */
+    /** Queues the write for one slot. Must be called before {@link #start}. */
     void add(int slot, Command command, int bytes, Completion<CommandResult.Count> completion) {
         waiting.add(new Part(slot, command, bytes, completion));
     }
 
     void start() {
-        // A write may end within the call that starts it: that must not nest thousands deep.
-        if (wanted.getAndIncrement() > 0) {
+        // A write may finish immediately and call this method again. The counter turns that
+        // recursion into a loop.
+        if (drainRequests.getAndIncrement() > 0) {
             return;
         }
         int seen = 1;
@@ -53,17 +59,17 @@ final class SlotWrites {
                 write(next);
                 next = next();
             }
-            seen = wanted.addAndGet(-seen);
+            seen = drainRequests.addAndGet(-seen);
         }
     }
 
     private synchronized @Nullable Part next() {
         Part next = waiting.peek();
-        if (next == null || (underWay > 0 && (underWay >= maxParts || bytesUnderWay + next.bytes > maxBytes))) {
+        if (next == null || (inFlight > 0 && (inFlight >= maxParts || bytesInFlight + next.bytes > maxBytes))) {
             return null;
         }
-        underWay++;
-        bytesUnderWay += next.bytes;
+        inFlight++;
+        bytesInFlight += next.bytes;
         return waiting.poll();
     }
 
@@ -90,8 +96,8 @@ final class SlotWrites {
 
     private void ended(Part part) {
         synchronized (this) {
-            underWay--;
-            bytesUnderWay -= part.bytes;
+            inFlight--;
+            bytesInFlight -= part.bytes;
         }
         start();
     }

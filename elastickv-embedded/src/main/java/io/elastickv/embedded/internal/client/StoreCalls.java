@@ -24,7 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The operations of the API on single keys, as calls. */
+/** Creates the calls for the API operations that use a single key. */
 final class StoreCalls {
 
     private StoreCalls() {}

@@ -2,22 +2,23 @@ package io.elastickv.embedded.internal.client;
 
 import java.time.Duration;
 
-/** Converts the timeouts of callers. */
+/** Validates and converts the timeouts that callers pass to the API. */
 public final class Timeouts {
 
-    private static final Duration FOR_EVER = Duration.ofDays(365);
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
     private Timeouts() {}
 
     /**
-     * A timeout in nanoseconds. A year is as good as for ever, and cannot overflow when added to the clock.
+     * Returns the timeout in nanoseconds, capped at one year. A year is practically unlimited, but cannot cause an
+     * overflow when added to the clock.
      *
-     * @throws IllegalArgumentException if it is not positive
+     * @throws IllegalArgumentException if the timeout is not positive
      */
     public static long nanos(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
         }
-        return (timeout.compareTo(FOR_EVER) > 0 ? FOR_EVER : timeout).toNanos();
+        return (timeout.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : timeout).toNanos();
     }
 }

@@ -13,8 +13,11 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds what the callers of this node may have under way, by count and by bytes. Patient operations wait for room,
- * large ones in a line of their own: there may be room for a read for as long as there is none for them. Thread-safe.
+ * Limits the number and the total size of the operations that this node's callers have in flight.
+ *
+ * <p>When a limit is reached, a <em>patient</em> operation waits for capacity, and any other operation is rejected.
+ * Large operations wait in a separate queue, so that a large write that does not fit cannot hold up small operations
+ * that do fit. This class is thread-safe.
  */
 final class Admission {
 
@@ -22,8 +25,9 @@ final class Admission {
     private static final int LARGE_BYTES = 64 << 10;
 
     /**
-     * So many patient operations are under way at once; the others come to it as these end. That is enough to keep all
-     * shards busy, and each ends soon after it has begun: who waits in vain knows that nothing has happened.
+     * The maximum number of patient operations in flight. Further patient operations wait in a queue. The limit is high
+     * enough to keep all shards busy, and low enough that a started operation finishes soon. A timeout therefore
+     * usually occurs in the queue, where the caller can be sure that the operation had no effect.
      */
     private static final int MAX_PATIENT = 4096;
 
@@ -33,15 +37,18 @@ final class Admission {
     private final long maxBytes;
     private final AtomicInteger operations = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
-    private final LongAdder begun = new LongAdder();
+    private final LongAdder firstAttempts = new LongAdder();
     private final LongAdder retries = new LongAdder();
     private final AtomicInteger patientOperations = new AtomicInteger();
     private final ByteBound sending = new ByteBound(MemoryLimits.HERE.sendingBytes());
 
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
     private final Queue<Waiting> waitingLarge = new ConcurrentLinkedQueue<>();
-    /** How often somebody wanted to admit some; whoever makes it 1 does it, for all who come meanwhile. */
-    private final AtomicInteger wanted = new AtomicInteger();
+    /**
+     * Counts the requests to drain the queues. The thread that raises the count from 0 to 1 drains the queues, also on
+     * behalf of the threads that arrive in the meantime.
+     */
+    private final AtomicInteger drainRequests = new AtomicInteger();
 
     Admission(int maxOperations, long maxBytes) {
         this.maxOperations = maxOperations;
@@ -49,26 +56,30 @@ final class Admission {
     }
 
     /**
-     * Admits {@code operation} if there is room, and nobody waits for it already who is as patient. Large ones pass
-     * nobody, or those who are refused and come again would leave no room to those who wait.
+     * Admits the operation if there is capacity and the operation's queue is empty. Only a small operation that is not
+     * patient may overtake the queue. If large operations could overtake too, callers that are rejected and retry would
+     * starve the waiting operations.
+     *
+     * <p>Returns whether the operation was admitted.
      */
     boolean take(ShardOperation operation, int operationBytes) {
-        boolean passes = operationBytes < LARGE_BYTES && !operation.patient;
-        return (passes || lineOf(operationBytes).isEmpty()) && fits(operation, operationBytes);
+        boolean mayOvertake = operationBytes < LARGE_BYTES && !operation.patient;
+        return (mayOvertake || queueFor(operationBytes).isEmpty()) && tryReserve(operation, operationBytes);
     }
 
-    private Queue<Waiting> lineOf(int operationBytes) {
+    private Queue<Waiting> queueFor(int operationBytes) {
         return operationBytes < LARGE_BYTES ? waiting : waitingLarge;
     }
 
-    private boolean fits(ShardOperation operation, int operationBytes) {
+    private boolean tryReserve(ShardOperation operation, int operationBytes) {
         if (operation.patient && patientOperations.incrementAndGet() > MAX_PATIENT) {
             patientOperations.decrementAndGet();
             return false;
         }
         int count = operations.incrementAndGet();
         long total = bytes.addAndGet(operationBytes);
-        // However large an operation is, it is admitted once the others hold no more than half of the room.
+        // An operation of any size is admitted if the other operations use at most half of the byte
+        // limit.
         if (count > 1 && (count > maxOperations || total > Math.max(maxBytes, operationBytes + maxBytes / 2))) {
             operations.decrementAndGet();
             bytes.addAndGet(-operationBytes);
@@ -81,7 +92,7 @@ final class Admission {
         return true;
     }
 
-    /** Why there was no room. */
+    /** Returns the exception for an operation that is rejected because a limit has been reached. */
     OverloadedException refusal() {
         return new OverloadedException(
                 "this node has " + operations + " operations (" + bytes + " bytes) in flight, and its limits are "
@@ -91,16 +102,19 @@ final class Admission {
     }
 
     /**
-     * Admits {@code operation}, for which there was no room, as soon as there is, in turn; then {@code start} is run.
+     * Queues an operation that was not admitted. When the operation reaches the head of its queue and there is
+     * capacity, the operation is admitted and {@code start} is run.
      */
     void await(ShardOperation operation, int operationBytes, Runnable start) {
-        lineOf(operationBytes).add(new Waiting(operation, operationBytes, start));
-        admitWaiting(); // there may be room by now, and nobody else who would see that
+        queueFor(operationBytes).add(new Waiting(operation, operationBytes, start));
+        // Capacity may have been released just now by a thread that still saw an empty queue.
+        admitWaiting();
     }
 
     private void admitWaiting() {
-        // What is started may end at once, which must not nest thousands deep.
-        if ((waiting.isEmpty() && waitingLarge.isEmpty()) || wanted.getAndIncrement() > 0) {
+        // A started operation may finish immediately and call this method again. The counter turns
+        // that recursion into a loop.
+        if ((waiting.isEmpty() && waitingLarge.isEmpty()) || drainRequests.getAndIncrement() > 0) {
             return;
         }
         int seen = 1;
@@ -110,7 +124,7 @@ final class Admission {
                 next.start.run();
                 next = nextAdmitted();
             }
-            seen = wanted.addAndGet(-seen);
+            seen = drainRequests.addAndGet(-seen);
         }
     }
 
@@ -123,25 +137,27 @@ final class Admission {
         return next != null ? next : firstAdmitted(largeFirst ? waiting : waitingLarge);
     }
 
-    private @Nullable Waiting firstAdmitted(Queue<Waiting> line) {
-        Waiting next = line.peek();
-        return next == null || !fits(next.operation, next.bytes) ? null : line.poll();
+    private @Nullable Waiting firstAdmitted(Queue<Waiting> queue) {
+        Waiting next = queue.peek();
+        return next == null || !tryReserve(next.operation, next.bytes) ? null : queue.poll();
     }
 
     /**
-     * Refuses those that have waited until their deadline, and lets those go on that waited behind them. Also one that
-     * found no room while another, which was refused then, was being counted: nobody may end later who would see to it.
+     * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
+     *
+     * <p>The second step also covers a race. A rejected operation is counted briefly, which can keep a queued operation
+     * from being admitted. If no other operation finishes afterwards, only this method starts the queued operation.
      */
     void expire(long nowNanos) {
-        List<Waiting> late = new ArrayList<>();
+        List<Waiting> expired = new ArrayList<>();
         synchronized (this) {
-            for (Queue<Waiting> line : List.of(waiting, waitingLarge)) {
-                line.removeIf(one -> nowNanos - one.operation.deadlineNanos >= 0 && late.add(one));
+            for (Queue<Waiting> queue : List.of(waiting, waitingLarge)) {
+                queue.removeIf(queued -> nowNanos - queued.operation.deadlineNanos >= 0 && expired.add(queued));
             }
         }
-        for (Waiting one : late) {
-            long millis = (one.operation.deadlineNanos - one.operation.startNanos) / 1_000_000;
-            one.operation.fail(new OverloadedException(
+        for (Waiting queued : expired) {
+            long millis = (queued.operation.deadlineNanos - queued.operation.startNanos) / 1_000_000;
+            queued.operation.fail(new OverloadedException(
                     "the operation was not started within " + millis + " ms because this node has " + operations
                             + " operations (" + bytes
                             + " bytes) in flight and other operations were queued ahead; retry later",
@@ -150,7 +166,7 @@ final class Admission {
         admitWaiting();
     }
 
-    /** Gives back what {@code operation} holds; idempotent. */
+    /** Releases the capacity that the operation holds. This method is idempotent. */
     void release(ShardOperation operation) {
         if (operation instanceof ShardOperation.Write write) {
             sent(write);
@@ -167,9 +183,11 @@ final class Admission {
     }
 
     /**
-     * Whether a large command may be sent now: on its way it is in memory several times. Those that may not wait,
-     * instead of being refused again and again by a leader that is busy with the others. To be followed by
-     * {@link #sent}.
+     * Returns whether the write may be sent now. If so, the caller must call {@link #sent} afterwards.
+     *
+     * <p>The total size of the large writes in transit is limited, because such a write is copied in memory several
+     * times. A write that exceeds the limit waits on this node, instead of being rejected repeatedly by a leader that
+     * is busy with the other large writes.
      */
     boolean maySend(ShardOperation.Write write) {
         if (write.admittedBytes < LARGE_BYTES || write.sendingBytes > 0) {
@@ -182,7 +200,7 @@ final class Admission {
         return true;
     }
 
-    /** The command is not on its way any more; idempotent. */
+    /** Records that the write is no longer in transit. This method is idempotent. */
     void sent(ShardOperation.Write write) {
         if (write.sendingBytes > 0) {
             sending.giveBack(write.sendingBytes);
@@ -191,11 +209,11 @@ final class Admission {
     }
 
     void countAttempt(boolean first) {
-        (first ? begun : retries).increment();
+        (first ? firstAttempts : retries).increment();
     }
 
     CallMetrics metrics() {
-        return new CallMetrics(begun.sum(), retries.sum(), operations.get());
+        return new CallMetrics(firstAttempts.sum(), retries.sum(), operations.get());
     }
 
     int maxOperations() {
@@ -206,12 +224,12 @@ final class Admission {
         return maxBytes;
     }
 
-    /** How many operations are admitted now. */
+    /** Returns the number of operations that are currently admitted. */
     int operations() {
         return operations.get();
     }
 
-    /** How many bytes they hold. */
+    /** Returns the total size in bytes of the operations that are currently admitted. */
     long bytes() {
         return bytes.get();
     }

@@ -4,12 +4,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongUnaryOperator;
 
 /**
- * How long to wait before the next attempt. The first waits are short: when a shard is split, or its leadership handed
- * over, who answers next is there within milliseconds. Thread-safe if its random numbers are.
+ * Computes the delay in nanoseconds before an operation is retried. The first delays are short, because after a shard
+ * split or a leadership transfer the new leader is available within milliseconds. An instance is thread-safe if its
+ * source of random numbers is thread-safe.
  */
 final class Backoff {
 
-    /** Spread by chance, so that those that failed together do not come again together. */
+    /** A backoff with random jitter, so that operations that failed together do not all retry at the same time. */
     static final Backoff RANDOM =
             new Backoff(bound -> ThreadLocalRandom.current().nextLong(bound));
 
@@ -18,33 +19,34 @@ final class Backoff {
     private static final long MAX_NANOS = 100_000_000L;
     private static final long MAX_AFTER_MISS_NANOS = 20_000_000L;
 
-    /** Replicas that most shards have. */
-    private static final int ROUND = 3;
+    /** The replication factor of most shards. */
+    private static final int TYPICAL_REPLICAS = 3;
 
     private final LongUnaryOperator random;
 
-    /** One that takes numbers below a bound from {@code random}. */
+    /** Creates a backoff whose jitter comes from {@code random}, which returns a number below the given bound. */
     Backoff(LongUnaryOperator random) {
         this.random = random;
     }
 
     /**
-     * After the {@code attempts}th attempt at a shard. Who leads may be known only to the last of its replicas that is
-     * asked, so the waits grow once in a round of them; those for an overloaded leader each time.
+     * Returns the delay after the given number of attempts at a shard. The delay normally doubles only once per pass
+     * over the shard's replicas, because the last replica that is asked may be the only one that knows the leader. If
+     * the leader is overloaded, the delay doubles with every attempt.
      */
     long afterAttempt(int attempts, boolean overloaded) {
-        return spread(
+        return withJitter(
                 overloaded
                         ? Math.min(MAX_NANOS, FIRST_OVERLOADED_NANOS << Math.min(attempts, 10))
-                        : Math.min(MAX_NANOS, FIRST_NANOS << Math.min(attempts / ROUND, 10)));
+                        : Math.min(MAX_NANOS, FIRST_NANOS << Math.min(attempts / TYPICAL_REPLICAS, 10)));
     }
 
-    /** After the {@code misses}th answer that the shard does not own the slot. */
+    /** Returns the delay after the given number of responses saying that the shard does not own the slot. */
     long afterMiss(int misses) {
-        return spread(Math.min(MAX_AFTER_MISS_NANOS, FIRST_NANOS << Math.min(misses, 10)));
+        return withJitter(Math.min(MAX_AFTER_MISS_NANOS, FIRST_NANOS << Math.min(misses, 10)));
     }
 
-    private long spread(long nanos) {
+    private long withJitter(long nanos) {
         return nanos / 2 + random.applyAsLong(nanos / 2 + 1);
     }
 }

@@ -2,20 +2,26 @@ package io.elastickv.embedded.internal.routing;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Bounds what is held in memory at a time. One piece alone always fits, however large. Thread-safe. */
+/**
+ * Limits the number of bytes that are held in memory at the same time. A reservation of any size succeeds if no other
+ * bytes are reserved. This class is thread-safe.
+ */
 final class ByteBound {
 
-    private final long most;
+    private final long maxBytes;
     private final AtomicLong held = new AtomicLong();
 
-    ByteBound(long most) {
-        this.most = most;
+    ByteBound(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
-    /** Takes room for {@code bytes}, if there is; whoever got it gives it back. */
+    /**
+     * Reserves the given number of bytes if they fit, and returns whether they did. The caller must release a
+     * successful reservation later.
+     */
     boolean take(int bytes) {
         long total = held.addAndGet(bytes);
-        if (total > most && total > bytes) {
+        if (total > maxBytes && total > bytes) {
             held.addAndGet(-bytes);
             return false;
         }
@@ -26,7 +32,7 @@ final class ByteBound {
         held.addAndGet(-bytes);
     }
 
-    /** How much is held now. */
+    /** Returns the number of bytes that are currently reserved. */
     long held() {
         return held.get();
     }

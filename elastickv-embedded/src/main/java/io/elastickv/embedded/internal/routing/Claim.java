@@ -4,14 +4,17 @@ import io.elastickv.api.SlotRange;
 import java.util.List;
 
 /**
- * That a shard owns slots, as of some epoch of its ownership. Of two claims for a slot the one with the larger epoch is
- * right; for that to be so, only what is committed may be claimed, never what is planned. That a slot is not in a claim
- * says nothing.
+ * A statement that a shard owned certain slots at a given ownership epoch.
  *
- * @param shard the shard's number
- * @param epoch of its ownership
- * @param slots what it owns, or a part of that
- * @param replicas nodes that have a replica as far as known; if none are, those of the last owner of the first slot
+ * <p>If two claims cover the same slot, the claim with the larger epoch wins. This rule is safe only if claims describe
+ * committed ownership, never planned ownership. A claim may be partial: the shard may also own slots that the claim
+ * does not list.
+ *
+ * @param shard the shard's ID
+ * @param epoch the ownership epoch, which increases when the shard's slots change
+ * @param slots some or all of the slots that the shard owns
+ * @param replicas the nodes that are known to have a replica; if the list is empty, the router assumes the replicas of
+ *     the previous owner of the first slot
  */
 public record Claim(int shard, long epoch, List<SlotRange> slots, List<String> replicas) {
 

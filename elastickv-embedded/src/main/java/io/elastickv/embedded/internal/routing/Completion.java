@@ -2,12 +2,15 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.ElastickvException;
 
-/** Told the end of an operation, exactly once; may be called on an event loop, so it must not block. */
+/**
+ * A callback that receives the outcome of an operation exactly once. The callback may be invoked on an event loop, so
+ * it must not block.
+ */
 public interface Completion<T> {
 
-    /** The operation has this result. */
+    /** Receives the result of an operation that succeeded. */
     void success(T result);
 
-    /** The operation failed. */
+    /** Receives the exception of an operation that failed. */
     void failure(ElastickvException failure);
 }

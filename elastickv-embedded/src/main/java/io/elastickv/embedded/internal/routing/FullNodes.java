@@ -17,8 +17,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that have reported that their memory is full. A replica cannot refuse a committed entry, so the calling
- * node refuses writes to the shards of full nodes, unless the writes only delete. Thread-safe.
+ * Tracks the nodes that have reported that their memory is full. A replica cannot reject a committed log entry. The
+ * caller's node therefore rejects a write beforehand if the shard has a replica on a full node, unless the write only
+ * deletes data. This class is thread-safe.
  */
 public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -96,7 +97,8 @@ public final class FullNodes {
     private static boolean leavesValue(Command.AtomicBatch batch) {
         Set<ByteBuffer> written = new HashSet<>();
         for (Command.Step step : batch.steps()) {
-            // The record of a function's result is small and expires. It must not keep the function from deleting.
+            // The stored result of a function call is small and expires. That system entry must not
+            // prevent a function from deleting keys on a full node.
             if (stores(step) && !ReservedKeys.isSystem(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {

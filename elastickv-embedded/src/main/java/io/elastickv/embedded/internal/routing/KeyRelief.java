@@ -13,35 +13,45 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Admits the writes of single keys that carry nearly all of a shard's load, so that they leave the leader time for the
- * others: a token bucket for each. Together they get a part of what the leader could do in all; a write that finds no
- * token is refused as overload, and tried again by the router until its deadline. For the thread of the group's loop.
+ * Rate-limits the writes to hot keys, so that a shard's leader has time left for other keys. A hot key is a single key
+ * that causes nearly all of the shard's load. Such a key is called <em>relieved</em> while the limit applies.
+ *
+ * <p>Each relieved key has a token bucket. Together, the buckets receive a fixed share of the leader's estimated write
+ * capacity. A write that finds no token is rejected as overloaded, and the router retries the write until its deadline.
+ * This class must be used on the event loop of the shard's Raft group.
  */
 final class KeyRelief {
 
     /**
-     * All relieved keys of a shard together get this part of what its leader could do; the rest is everybody else's.
+     * The fraction of the leader's write capacity that all relieved keys of a shard share. The remainder is left for
+     * the other keys.
      */
     static final double SHARE = 0.5;
-    /** What a write costs besides applying: receiving, logging, sending, answering. About what is measured. */
-    private static final double NANOS_PER_WRITE = 10_000;
-    /** What applying costs, the log's part included, in terms of the time measured; as the planner has it. */
-    private static final double APPLY_FACTOR = 2;
-    /** What applying costs as long as too little was applied to know. */
-    private static final double USUAL_APPLY_NANOS = 3_000;
-
-    private static final double LEAST_WRITES_PER_SECOND = 10;
     /**
-     * By how much a write may seem to cost more than a second before. What else the machine does is measured too, and
-     * weighs the more the fewer writes there are: if the rate followed it at once, fewer would be admitted, and still
-     * fewer after that.
+     * The approximate measured cost of a write apart from applying it: receiving the request, logging it, replicating
+     * it and responding.
      */
-    private static final double MOST_RISE = 1.1;
-    /** A bucket holds the tokens of so many seconds: short bursts pass. */
+    private static final double NANOS_PER_WRITE = 10_000;
+    /**
+     * Converts the measured apply time to the full cost of applying a write, including the work in the log. The
+     * placement planner uses the same factor.
+     */
+    private static final double APPLY_FACTOR = 2;
+    /** The apply time per write that is assumed when there are too few writes for a measurement. */
+    private static final double DEFAULT_APPLY_NANOS = 3_000;
+
+    private static final double MIN_WRITES_PER_SECOND = 10;
+    /**
+     * The maximum factor by which the estimated cost of a write may grow from one second to the next. The measurement
+     * includes unrelated work on the machine, which distorts the result more when there are fewer writes. Without this
+     * cap, a higher estimate would admit fewer writes, which would raise the estimate again.
+     */
+    private static final double MAX_COST_GROWTH = 1.1;
+    /** The capacity of a bucket, in seconds' worth of tokens. This capacity lets short bursts pass. */
     private static final double BURST_SECONDS = 0.1;
 
-    private static final double LEAST_BURST = 10;
-    private static final long RATE_NANOS = 1_000_000_000L;
+    private static final double MIN_BURST = 10;
+    private static final long RATE_UPDATE_NANOS = 1_000_000_000L;
 
     private static final class Bucket {
         private double tokens;
@@ -52,41 +62,38 @@ final class KeyRelief {
     private final Map<Bytes, Bucket> buckets = new HashMap<>();
     private double tokensPerSecond;
     private double applyNanos;
-    private long ratedNanos;
+    private long rateUpdatedNanos;
 
     /**
-     * Without any key.
+     * Creates a limiter that has no relieved keys yet.
      *
-     * @param meter what the shard's replica has to do at the moment
+     * @param meter supplies the current load of the shard's local replica
      */
     KeyRelief(Supplier<MeterReading> meter) {
         this.meter = meter;
     }
 
-    /**
-     * Admits the writes of these keys from now on, and of no others; those that are relieved already keep their
-     * buckets.
-     */
+    /** Replaces the set of rate-limited keys. A key that was already rate-limited keeps its token bucket. */
     void relieve(Collection<Bytes> keys, long nowNanos) {
         buckets.keySet().retainAll(keys);
         if (keys.isEmpty()) {
             applyNanos = 0;
             return;
         }
-        List<Bucket> made = new ArrayList<>();
+        List<Bucket> created = new ArrayList<>();
         for (Bytes key : keys) {
             buckets.computeIfAbsent(key, unseen -> {
                 Bucket bucket = new Bucket();
                 bucket.filledNanos = nowNanos;
-                made.add(bucket);
+                created.add(bucket);
                 return bucket;
             });
         }
-        rate(nowNanos);
-        made.forEach(bucket -> bucket.tokens = burst());
+        updateRate(nowNanos);
+        created.forEach(bucket -> bucket.tokens = burst());
     }
 
-    /** Whether there is no such key: then nobody needs to look into commands. */
+    /** Returns whether no key is rate-limited, in which case the caller need not inspect commands. */
     boolean isEmpty() {
         return buckets.isEmpty();
     }
@@ -95,10 +102,10 @@ final class KeyRelief {
         return Set.copyOf(buckets.keySet());
     }
 
-    /** Whether a command may be proposed now; if so, its tokens are taken. */
+    /** Returns whether the command may be proposed now. If the command uses a rate-limited key, a token is consumed. */
     boolean admits(Command command, long nowNanos) {
-        if (nowNanos - ratedNanos >= RATE_NANOS) {
-            rate(nowNanos);
+        if (nowNanos - rateUpdatedNanos >= RATE_UPDATE_NANOS) {
+            updateRate(nowNanos);
         }
         if (command instanceof Command.Put put) {
             return take(put.key(), nowNanos);
@@ -126,10 +133,14 @@ final class KeyRelief {
                             .toList(),
                     nowNanos);
         }
-        return true; // the library's own
+        // Other commands, such as the library's internal commands, are not rate-limited.
+        return true;
     }
 
-    /** A command with several keys pays for the first one that is relieved: it is one entry of the log. */
+    /**
+     * Takes a token for the first rate-limited key in the list. A command with several keys pays only once, because the
+     * command is a single log entry.
+     */
     private boolean takeAny(List<byte[]> keys, long nowNanos) {
         for (byte[] key : keys) {
             if (buckets.containsKey(Bytes.copyOf(key))) {
@@ -155,22 +166,25 @@ final class KeyRelief {
     }
 
     private double burst() {
-        return Math.max(LEAST_BURST, tokensPerSecond * BURST_SECONDS);
+        return Math.max(MIN_BURST, tokensPerSecond * BURST_SECONDS);
     }
 
-    /** What one key gets: a part of the writes that one thread could do at what a write costs at the moment. */
-    private void rate(long nowNanos) {
-        ratedNanos = nowNanos;
+    /**
+     * Recomputes the token rate of each key as a share of the writes per second that one thread could process at the
+     * current cost of a write.
+     */
+    private void updateRate(long nowNanos) {
+        rateUpdatedNanos = nowNanos;
         MeterReading reading = meter.get();
-        double measured = reading.writesPerSecond() >= LEAST_WRITES_PER_SECOND
+        double measured = reading.writesPerSecond() >= MIN_WRITES_PER_SECOND
                 ? reading.applyNanosPerSecond() / reading.writesPerSecond()
-                : USUAL_APPLY_NANOS;
-        applyNanos = applyNanos > 0 ? Math.min(measured, applyNanos * MOST_RISE) : measured;
+                : DEFAULT_APPLY_NANOS;
+        applyNanos = applyNanos > 0 ? Math.min(measured, applyNanos * MAX_COST_GROWTH) : measured;
         double capacity = 1e9 / (NANOS_PER_WRITE + APPLY_FACTOR * applyNanos);
         tokensPerSecond = SHARE * capacity / Math.max(1, buckets.size());
     }
 
-    /** For tests. */
+    /** Returns the current token rate of each rate-limited key. Visible for testing. */
     double tokensPerSecond() {
         return tokensPerSecond;
     }

@@ -5,18 +5,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node may hold on the heap at a time on behalf of callers and other nodes. All of it together, each byte in the
- * several places where it is on its way (request, log, messages to the followers, state machine), must fit beside what
- * the node and the application need themselves. So the limits follow the heap, and a large one has the limits that a
- * network or a disk needs to be busy.
+ * The limits on the heap memory that a node uses for in-flight requests of its callers and of other nodes.
  *
- * @param pendingBytes keys and values of the operations of this node's callers
- * @param forwardedBytes requests of other nodes that are being served
- * @param sendingBytes large writes of this node's callers that are on their way to the leaders; the others wait
- * @param outboxBytes what waits to be sent to one other node: of small messages, and again of large ones
- * @param uncommittedBytes what one shard's leader takes into its log before a majority has it
- * @param inFlightBytes what one shard's leader sends to one follower before that answers
- * @param cachedBytes of the newest entries of the logs, of all shards together
+ * <p>The bytes of a write are copied to several places: the request, the log, the messages to the followers and the
+ * state machine. All copies must fit into the heap next to the memory that the node and the application need for
+ * themselves. The limits therefore scale with the heap size, up to the values that are needed to keep a network or a
+ * disk busy.
+ *
+ * @param pendingBytes the limit for the keys and values in the operations of this node's callers
+ * @param forwardedBytes the limit for the requests from other nodes that this node is serving
+ * @param sendingBytes the limit for the large writes of this node's callers that are in transit to leaders; further
+ *     large writes wait
+ * @param outboxBytes the limit for the messages that are queued for one other node; applies separately to small and to
+ *     large messages
+ * @param uncommittedBytes the limit for the entries that a shard's leader has appended but a majority has not yet
+ *     stored
+ * @param inFlightBytes the limit for the entries that a shard's leader has sent to one follower without a response
+ * @param cachedBytes the limit for the cache of the newest log entries, for all shards together
  */
 public record MemoryLimits(
         long pendingBytes,
@@ -29,18 +34,18 @@ public record MemoryLimits(
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryLimits.class);
 
-    /** Those of this JVM. */
+    /** The limits for the maximum heap size of this JVM. */
     public static final MemoryLimits HERE = of(Runtime.getRuntime().maxMemory());
 
     private static final long MIB = 1 << 20;
-    /** What a node needs itself, and the application's least part. */
-    private static final long OWN_BYTES = 64 * MIB;
+    /** The heap that is set aside for the node's own needs and for a minimal application. */
+    private static final long RESERVED_BYTES = 64 * MIB;
 
-    private static final long LEAST_FREE_BYTES = 16 * MIB;
+    private static final long MIN_FREE_BYTES = 16 * MIB;
 
-    /** Those for a heap that may grow to {@code heapBytes}. */
+    /** Returns the limits for a heap whose maximum size is {@code heapBytes}. */
     public static MemoryLimits of(long heapBytes) {
-        long free = Math.max(LEAST_FREE_BYTES, heapBytes - OWN_BYTES);
+        long free = Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES);
         return new MemoryLimits(
                 Math.min(256 * MIB, free / 8),
                 Math.min(256 * MIB, free / 16),
@@ -52,35 +57,36 @@ public record MemoryLimits(
     }
 
     /**
-     * The limit for the operations of this node's callers.
+     * Returns the limit in bytes for the in-flight operations of this node's callers.
      *
-     * @param chosen what the application asks for, which is lowered, with a warning, if the heap is too small for it;
-     *     null for the default
+     * @param node the node's name, for the log message
+     * @param chosen the configured limit, or null for the default; a limit that is too large for the heap is lowered,
+     *     and a warning is logged
      */
     public static long pendingBytes(String node, @Nullable Long chosen) {
         if (chosen == null) {
             return HERE.pendingBytes;
         }
         long heap = Runtime.getRuntime().maxMemory();
-        long most = mostPendingBytes(heap);
-        if (chosen > most) {
+        long max = mostPendingBytes(heap);
+        if (chosen > max) {
             LOG.warn(
                     "node {}: maxPendingBytes = {} does not fit into a heap of {} bytes, so the"
                             + " node uses {} instead; increase the heap (-Xmx) or lower maxPendingBytes",
                     node,
                     chosen,
                     heap,
-                    most);
+                    max);
         }
-        return Math.min(chosen, most);
+        return Math.min(chosen, max);
     }
 
-    /** What stored entries may take of a heap. */
+    /** Returns the number of bytes that stored entries may occupy in a heap of the given size. */
     public static long heapDataBytes(long heapBytes) {
-        return Math.max(LEAST_FREE_BYTES, heapBytes - OWN_BYTES) / 10 * 7;
+        return Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES) / 10 * 7;
     }
 
     static long mostPendingBytes(long heapBytes) {
-        return Math.max(LEAST_FREE_BYTES, heapBytes - OWN_BYTES) / 4;
+        return Math.max(MIN_FREE_BYTES, heapBytes - RESERVED_BYTES) / 4;
     }
 }

@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 
 /**
- * Room in the node's admission for a call that sends several commands, which are then {@link Router#ALWAYS_ADMITTED}. A
- * transaction must be admitted as a whole: if it waited for room while it holds locks, the requests that wait for those
- * locks could occupy all the room.
+ * Capacity that is reserved in the node's {@link Admission} for a call that sends several commands. The commands
+ * themselves are then sent as {@link Router#ALWAYS_ADMITTED}.
+ *
+ * <p>A transaction must be admitted as a whole. If a transaction waited for capacity while holding locks, the requests
+ * that wait for those locks could occupy all the capacity and cause a deadlock.
  */
 final class Reservation extends ShardOperation {
     private final Completion<Runnable> completion;
@@ -15,7 +17,7 @@ final class Reservation extends ShardOperation {
         this.completion = completion;
     }
 
-    /** Reserves room for one operation, and completes with the action that releases the room. */
+    /** Reserves capacity for one operation, and completes with the action that releases the capacity. */
     static void take(Router router, boolean patient, int bytes, long deadlineNanos, Completion<Runnable> completion) {
         Admission admission = router.admission();
         Reservation reservation = new Reservation(router.scheduler().nanoTime(), deadlineNanos, completion);

@@ -11,37 +11,39 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects claims of slot ownership, from which route tables are built. Claims may come in any order, late or more than
- * once, and may tell of some of a shard's slots only: each slot has the owner of the largest epoch that any claim for
- * it had. That of an older epoch is of use as well: the shard that had the slot last is nearest to who has it now. Not
- * thread-safe.
+ * Collects claims of slot ownership and builds route tables from them. This class is not thread-safe.
  *
- * <p>Kept by runs of slots with the same owner, as a table is made within the apply of a split, while callers wait.
+ * <p>Claims may arrive in any order, late or repeatedly, and may cover only some of a shard's slots. The owner of a
+ * slot is the shard whose claim for that slot has the largest epoch. Even an outdated claim is useful, because the
+ * previous owner of a slot is the best shard to ask for the current owner.
+ *
+ * <p>Ownership is stored as runs of consecutive slots, not per slot. Building a table must be fast, because a table is
+ * built while a split is being applied and callers are waiting.
  */
 final class RouteBook {
 
-    /** Slots with the same owner, known by claims of the same epoch; without an owner if there was none. */
-    private record Known(int first, int last, @Nullable ShardRoute owner, long epoch) {
-        Known within(int from, int to) {
-            return new Known(from, to, owner, epoch);
+    /** Consecutive slots that have the same owner and epoch. The owner is null if no claim has covered the slots. */
+    private record OwnedRun(int first, int last, @Nullable ShardRoute owner, long epoch) {
+        OwnedRun within(int from, int to) {
+            return new OwnedRun(from, to, owner, epoch);
         }
     }
 
-    /** By the first slot; all slots, each once. */
-    private final TreeMap<Integer, Known> runs = new TreeMap<>();
+    /** The runs, keyed by their first slot. Every slot belongs to exactly one run. */
+    private final TreeMap<Integer, OwnedRun> runs = new TreeMap<>();
 
     private final Map<Integer, ShardRoute> routes = new HashMap<>();
 
-    /** Nothing is known. */
+    /** Creates a book in which no slot has an owner. */
     RouteBook() {
-        put(new Known(0, KeySlot.COUNT - 1, null, Long.MIN_VALUE));
+        put(new OwnedRun(0, KeySlot.COUNT - 1, null, Long.MIN_VALUE));
     }
 
     /**
-     * Takes claims.
+     * Records the given claims.
      *
-     * @return whether the table is another one: a slot has another owner, or the same one in a later epoch, which
-     *     others have to be told if they are to believe it
+     * @return whether the route table has changed, which means that a slot has a new owner or a later epoch; a later
+     *     epoch counts as a change because other nodes need that epoch to accept the ownership
      */
     boolean learn(Collection<Claim> claims) {
         boolean changed = false;
@@ -49,7 +51,7 @@ final class RouteBook {
             changed |= learn(claim);
         }
         if (changed) {
-            tellRoutes();
+            updateRoutes();
         }
         return changed;
     }
@@ -72,9 +74,10 @@ final class RouteBook {
         boolean changed = false;
         int slot = range.first();
         while (slot <= range.last()) {
-            Known run = at(slot);
+            OwnedRun run = at(slot);
             int last = Math.min(run.last(), range.last());
-            // Of equal epochs the first counts: there are none of different shards, and nothing must go to and fro.
+            // If the epochs are equal, the earlier claim stays. Two shards never claim a slot in
+            // the same epoch, and a repeated claim must not count as a change.
             if (run.owner() == null || run.epoch() < epoch) {
                 changed = true;
                 if (run.first() < slot) {
@@ -83,18 +86,18 @@ final class RouteBook {
                 if (last < run.last()) {
                     put(run.within(last + 1, run.last()));
                 }
-                put(new Known(slot, last, route, epoch));
+                put(new OwnedRun(slot, last, route, epoch));
             }
             slot = last + 1;
         }
         return changed;
     }
 
-    private Known at(int slot) {
+    private OwnedRun at(int slot) {
         return runs.floorEntry(slot).getValue();
     }
 
-    private void put(Known run) {
+    private void put(OwnedRun run) {
         runs.put(run.first(), run);
     }
 
@@ -107,13 +110,16 @@ final class RouteBook {
         return new ShardRoute(claim.shard(), claim.epoch(), claim.slots(), replicas);
     }
 
-    /** Each route has what it owns; those that own nothing any more are forgotten. Joins what may be joined. */
-    private void tellRoutes() {
+    /**
+     * Merges adjacent runs that have the same owner and epoch, updates the slots of each route, and removes the routes
+     * that no longer own a slot.
+     */
+    private void updateRoutes() {
         Map<ShardRoute, List<SlotRange>> owned = new HashMap<>();
-        List<Known> all = new ArrayList<>(runs.values());
+        List<OwnedRun> all = new ArrayList<>(runs.values());
         runs.clear();
-        Known before = all.get(0);
-        for (Known run : all.subList(1, all.size())) {
+        OwnedRun before = all.get(0);
+        for (OwnedRun run : all.subList(1, all.size())) {
             if (run.owner() == before.owner() && run.epoch() == before.epoch()) {
                 before = before.within(before.first(), run.last());
             } else {
@@ -122,7 +128,7 @@ final class RouteBook {
             }
         }
         put(before);
-        for (Known run : runs.values()) {
+        for (OwnedRun run : runs.values()) {
             ShardRoute owner = run.owner();
             if (owner != null) {
                 RouteTable.addRange(owned.computeIfAbsent(owner, o -> new ArrayList<>()), run.first(), run.last());
@@ -136,13 +142,13 @@ final class RouteBook {
     }
 
     /**
-     * The table as of now.
+     * Returns a route table with the current ownership.
      *
      * @throws IllegalArgumentException if a slot has no owner
      */
     RouteTable table() {
         List<RouteTable.Run> owned = new ArrayList<>(runs.size());
-        for (Known run : runs.values()) {
+        for (OwnedRun run : runs.values()) {
             ShardRoute owner = run.owner();
             if (owner == null) {
                 throw new IllegalArgumentException("slot " + run.first() + " has no owner");

@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which shard owns which slot, as of one moment. Immutable, but for what its routes learn. */
+/**
+ * A snapshot of the mapping from slots to shards. The mapping is immutable, but the {@link ShardRoute} objects in the
+ * table continue to be updated, for example when a leader changes.
+ */
 public final class RouteTable {
 
-    /** A run of slots and the shard that owns them, as of an epoch of its ownership. */
+    /** Consecutive slots, the shard that owns them, and the ownership epoch at which the shard claimed them. */
     public record Run(int first, int last, ShardRoute owner, long epoch) {
 
-        /** What others may be told. */
+        /** Returns this run as a claim that can be sent to other nodes. */
         Claim claim() {
             return new Claim(owner.id(), epoch, List.of(new SlotRange(first, last)), owner.replicas());
         }
@@ -29,9 +32,9 @@ public final class RouteTable {
     private final Map<ShardRoute, List<SlotRange>> slots = new HashMap<>();
 
     /**
-     * A table of these shards with the slots that they own now.
+     * Creates a table from the slots that the given shards currently own.
      *
-     * @throws IllegalArgumentException if a slot has no owner or two
+     * @throws IllegalArgumentException if a slot has no owner or more than one owner
      */
     public RouteTable(List<ShardRoute> shards) {
         this(runsIn(shards).toArray(new Run[0]));
@@ -47,7 +50,7 @@ public final class RouteTable {
         this.shards = this.runs.stream().map(Run::owner).distinct().toList();
     }
 
-    /** A table of these runs, which have every slot once, in order. */
+    /** Creates a table from runs that are in slot order and cover every slot exactly once. */
     static RouteTable ofRuns(List<Run> runs) {
         return new RouteTable(runs.toArray(new Run[0]));
     }
@@ -78,7 +81,7 @@ public final class RouteTable {
         return runs;
     }
 
-    /** Adds a range to those before it. */
+    /** Appends a slot range to a sorted list, and merges the range with the last element if the two are adjacent. */
     static void addRange(List<SlotRange> ranges, int first, int last) {
         int end = ranges.size() - 1;
         if (end >= 0 && ranges.get(end).last() == first - 1) {
@@ -88,27 +91,29 @@ public final class RouteTable {
         }
     }
 
-    /** The owner of {@code slot}. */
+    /** Returns the shard that owns the given slot. */
     public ShardRoute ofSlot(int slot) {
         return bySlot[slot];
     }
 
-    /** The shard of this number; null if there is none. */
+    /** Returns the shard with the given ID, or null if the table has no such shard. */
     public @Nullable ShardRoute ofShard(int id) {
         return byId.get(id);
     }
 
-    /** All shards, ordered by their first slot. */
+    /** Returns all shards, ordered by their first slot. */
     public List<ShardRoute> shards() {
         return shards;
     }
 
-    /** What {@code shard} owns by this table, ordered: together with the others', every slot once. */
+    /**
+     * Returns the slots that the shard owns in this table, in ascending order. Every slot belongs to exactly one shard.
+     */
     public List<SlotRange> slotsOf(ShardRoute shard) {
         return slots.getOrDefault(shard, List.of());
     }
 
-    /** The run that {@code slot} is in. */
+    /** Returns the run that contains the given slot. */
     Run runOf(int slot) {
         int low = 0;
         int high = runs.size() - 1;
@@ -123,7 +128,7 @@ public final class RouteTable {
         return runs.get(low);
     }
 
-    /** All slots in order, divided among their owners. */
+    /** Returns the runs in slot order. Together, the runs cover all slots. */
     public List<Run> runs() {
         return runs;
     }

@@ -35,15 +35,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes operations from any thread and brings each to the client of the shard that owns its slot. Until the cluster has
- * formed they wait, for as long as their deadlines allow. Shards come and go: the table is replaced as a whole by what
- * is learned. Thread-safe.
+ * Accepts operations from any thread and passes each operation to the {@link ShardClient} of the shard that owns the
+ * operation's slot.
+ *
+ * <p>Until the cluster has formed, operations wait, at most until their deadlines. When the router learns that slots
+ * have moved, for example in a split or a merge, it replaces the whole route table. This class is thread-safe.
  */
 public final class Router implements Routes {
 
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
-    /** In place of what an operation holds of the admission: nothing, not even a place. */
+    /**
+     * Passed instead of an operation's size to bypass admission control. The operation then counts toward neither the
+     * byte limit nor the limit on the number of operations.
+     */
     public static final int ALWAYS_ADMITTED = -1;
 
     private final String self;
@@ -60,10 +65,12 @@ public final class Router implements Routes {
     private final RouterServer server;
     private final List<Consumer<RouteTable>> listeners = new CopyOnWriteArrayList<>();
 
-    // Under the lock.
+    // The next four fields are guarded by the lock.
     private final RouteBook book = new RouteBook();
     private final Map<Integer, ShardEndpoint> endpoints = new HashMap<>();
-    /** Those of shards that own nothing any more, until what is under way there has ended. */
+    /**
+     * The clients of shards that no longer own a slot. A client is kept until its in-flight operations have finished.
+     */
     private final Set<ShardClient> retired = new HashSet<>();
 
     private IntFunction<EventLoop> loopFor = shard -> {
@@ -71,18 +78,20 @@ public final class Router implements Routes {
     };
 
     private volatile @Nullable RouteTable table;
-    /** Groups that own no slot in the table. */
+    /** The Raft groups that own no slot in the route table, by ID. See {@link #addShard}. */
     private volatile Map<Integer, ShardRoute> added = Map.of();
 
     private volatile IntConsumer staleListener = slot -> {};
     private volatile @Nullable String refusal;
 
     /**
-     * A router without routes.
+     * Creates a router that has no routes yet.
      *
-     * @param reachable whether a node is, as far as known
-     * @param maxOperations how many operations of this node's callers may be under way
-     * @param maxBytes how many bytes of keys and values they may hold
+     * @param self the name of this node
+     * @param rpc the transport for requests to and from other nodes
+     * @param reachable tests whether a node is currently believed to be reachable
+     * @param maxOperations the maximum number of in-flight operations of this node's callers
+     * @param maxBytes the maximum total size of the keys and values in those operations
      */
     public Router(String self, NodeRpc rpc, Predicate<String> reachable, int maxOperations, long maxBytes) {
         this(
@@ -109,7 +118,9 @@ public final class Router implements Routes {
         };
     }
 
-    /** A router that calls by {@code calls} and has its handlers registered by {@code handlers}. */
+    /**
+     * Creates a router that sends requests through {@code calls} and registers its RPC handlers with {@code handlers}.
+     */
     Router(
             String self,
             Attempts.Calls calls,
@@ -130,10 +141,11 @@ public final class Router implements Routes {
     }
 
     /**
-     * Gives the router its routes; once. What it learned before counts too. Operations that waited start now.
+     * Sets the initial routes and starts the operations that were waiting for them. Must be called only once.
      *
-     * @param claims together with what was learned before, they leave no slot without an owner
-     * @param loopFor the loop on which a shard's operations run; that of the local replica if there is one
+     * @param claims claims that, together with the claims learned earlier, give every slot an owner
+     * @param loopFor returns the event loop for a shard's operations, which is the loop of the local replica if this
+     *     node has one
      */
     public void open(Collection<Claim> claims, IntFunction<EventLoop> loopFor) {
         versions.opened(scheduler.nanoTime());
@@ -148,11 +160,12 @@ public final class Router implements Routes {
     }
 
     /**
-     * Learns who owns what, from any source, in any order: see {@link Claim}. Operations at a shard that does not own
-     * their slot any more go on at the one that does. Takes some ten microseconds if there are news; never blocks. Any
-     * thread.
+     * Records claims of slot ownership, which may come from any source and in any order (see {@link Claim}). Operations
+     * that are pending at a shard that has lost their slot continue at the new owner.
      *
-     * @return whether there were news
+     * <p>This method may be called from any thread and never blocks. A change of the table takes tens of microseconds.
+     *
+     * @return whether a new route table was published
      */
     public boolean learn(Collection<Claim> claims) {
         RouteTable before;
@@ -172,30 +185,35 @@ public final class Router implements Routes {
                 }
             }
         }
-        tellClients(before, after);
+        notifyClients(before, after);
         for (Consumer<RouteTable> listener : listeners) {
             listener.accept(after);
         }
         return true;
     }
 
-    /** Calls {@code listener} with every table after the first, on the thread that learned of it; must not block. */
+    /**
+     * Registers a listener that receives every route table after the first. The listener runs on the thread that
+     * reported the change, and must not block.
+     */
     public void onChange(Consumer<RouteTable> listener) {
         listeners.add(listener);
     }
 
     /**
-     * Calls {@code listener} when a shard does not own a slot that it should by the table, and nobody has said who
-     * does: then is the time to ask. For every such answer, on loops: must not block, and had better remember when it
-     * last asked.
+     * Sets the listener that is notified when the route table is stale: a shard has responded that it does not own a
+     * slot, and the new owner is unknown. The listener receives the slot and should look up the owner.
+     *
+     * <p>The listener runs on an event loop for every such response. The listener must not block and should rate-limit
+     * its lookups.
      */
     public void onStale(IntConsumer listener) {
         staleListener = listener;
     }
 
     /**
-     * Adds a group that is not among the shards, because its keys are others: only {@link #writeTo} and
-     * {@link #readFrom} reach it. Before or after {@link #open}.
+     * Adds a Raft group that has its own key space and is therefore not part of the route table. Only {@link #writeTo}
+     * and {@link #readFrom} can reach the group. This method may be called before or after {@link #open}.
      */
     public void addShard(Claim claim, EventLoop loop) {
         synchronized (lock) {
@@ -208,7 +226,10 @@ public final class Router implements Routes {
         server.register(handlers);
     }
 
-    /** Every route has a client before anybody sees it; under the lock. */
+    /**
+     * Creates a client for every route that has none, and then makes the table visible to other threads. The caller
+     * must hold the lock.
+     */
     private void publish(RouteTable routes) {
         for (ShardRoute route : routes.shards()) {
             if (route.client() == null) {
@@ -228,7 +249,7 @@ public final class Router implements Routes {
         }
     }
 
-    private static void tellClients(RouteTable before, RouteTable after) {
+    private static void notifyClients(RouteTable before, RouteTable after) {
         Set<ShardClient> known = new HashSet<>();
         for (ShardRoute route : before.shards()) {
             ShardClient client = route.client();
@@ -247,7 +268,7 @@ public final class Router implements Routes {
         }
     }
 
-    /** The routes; null until the cluster has formed. */
+    /** Returns the current route table, or null if the cluster has not formed yet. */
     @Override
     public @Nullable RouteTable table() {
         return table;
@@ -272,35 +293,37 @@ public final class Router implements Routes {
         staleListener.accept(slot);
     }
 
-    /** What is known of a group, be it a shard or an added one; null if nothing is. */
+    /** Returns the route of a shard or of a group added by {@link #addShard}, or null if the group is unknown. */
     public @Nullable ShardRoute route(int group) {
         RouteTable routes = table;
         ShardRoute route = routes == null ? null : routes.ofShard(group);
         return route != null ? route : added.get(group);
     }
 
-    /** The way to a group; null if there is none. */
+    /** Returns the client for a Raft group, or null if the group is unknown. */
     @Nullable
     ShardClient client(int group) {
         ShardRoute route = route(group);
         return route == null ? null : route.client();
     }
 
-    /** The service of the local replica of {@code shard}, if there is one. */
+    /**
+     * Returns the endpoint of the shard's local replica, or null if this node has no replica that can serve requests.
+     */
     public @Nullable ShardEndpoint endpoint(int shard) {
         ShardClient client = client(shard);
         return client == null ? null : client.local();
     }
 
-    /** The loop on which {@code shard}'s operations run. */
+    /** Returns the event loop on which the shard's operations run, or null if the shard is unknown. */
     public @Nullable EventLoop loop(int shard) {
         ShardClient client = client(shard);
         return client == null ? null : client.loop();
     }
 
     /**
-     * There is a replica of {@code shard} here from now on that may serve; on the shard's loop. The shard may become
-     * known later.
+     * Records that this node now has a replica of the shard that can serve requests. The router need not know the shard
+     * yet. Must be called on the shard's event loop.
      */
     public void localAdded(int shard, ShardEndpoint endpoint) {
         ShardClient client;
@@ -313,7 +336,10 @@ public final class Router implements Routes {
         }
     }
 
-    /** The local replica of {@code shard} has failed, was removed or may not serve; on the shard's loop. */
+    /**
+     * Records that the shard's local replica has failed, has been removed or may no longer serve requests. Must be
+     * called on the shard's event loop.
+     */
     public void localGone(int shard) {
         ShardClient client;
         synchronized (lock) {
@@ -326,8 +352,9 @@ public final class Router implements Routes {
     }
 
     /**
-     * Lets the shards forget what they remember for retries of this node, which is closing. Blocks until they have, for
-     * some milliseconds, or until {@code nanos} are over.
+     * Asks all shards to discard the results that they keep to deduplicate this node's retries. Called when the node
+     * closes. Blocks until the shards have responded, which usually takes milliseconds, but at most for {@code nanos}
+     * nanoseconds.
      */
     public void leaveSessions(long nanos) {
         RouteTable routes = table;
@@ -347,11 +374,12 @@ public final class Router implements Routes {
             boolean all = left.await(nanos, TimeUnit.NANOSECONDS);
             LOG.debug("node {}: {} shards have closed this node's client sessions", self, all ? "all" : "not all");
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // the shards forget in time
+            // The shards eventually expire the sessions on their own.
+            Thread.currentThread().interrupt();
         }
     }
 
-    /** Refuses all from now on, and fails what is under way; idempotent. */
+    /** Fails all in-flight operations and rejects all future operations. This method is idempotent. */
     public void shutDown(String reason) {
         List<ShardClient> open = new ArrayList<>();
         synchronized (lock) {
@@ -377,16 +405,19 @@ public final class Router implements Routes {
             try {
                 client.loop().execute(() -> client.close(reason));
             } catch (RejectedExecutionException e) {
-                // The loop has ended and with it everything that it had under way.
+                // The event loop has terminated, so no task on the loop can use the client
+                // concurrently.
                 client.close(reason);
             }
         }
     }
 
     /**
-     * Fails what has waited too long for the cluster to form, or for room; to be called every now and then.
+     * Fails the operations whose deadline has passed while they waited for the cluster to form, for a cluster version
+     * or for admission. Must be called periodically.
      *
-     * @param problem says what is in the way of the cluster
+     * @param nowNanos the current value of the monotonic clock
+     * @param problem describes why the cluster has not formed yet
      */
     public void expireWaiting(long nowNanos, Supplier<String> problem) {
         waiting.expire(nowNanos, () -> "is in no cluster yet: " + problem.get());
@@ -394,7 +425,10 @@ public final class Router implements Routes {
         admission.expire(nowNanos);
     }
 
-    /** Runs {@code start} as soon as there are routes. */
+    /**
+     * Runs {@code start} as soon as the router has a route table. Fails {@code completion} instead if the deadline
+     * passes, too many operations are waiting, or the router shuts down.
+     */
     void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
         if (refusal == null && table != null) {
             start.run();
@@ -403,17 +437,20 @@ public final class Router implements Routes {
         }
     }
 
-    /** The cluster has activated this version. Idempotent. */
+    /** Records that the cluster has activated the given cluster version. This method is idempotent. */
     public void activated(int version) {
         versions.activated(version);
     }
 
-    /** Runs {@code start} if the cluster has activated {@code version}, see {@link VersionGate}. */
+    /**
+     * Runs {@code start} once the given cluster version is active, or fails {@code completion}. See
+     * {@link VersionGate}.
+     */
     void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
         versions.enter(version, deadlineNanos, completion, start);
     }
 
-    /** The routes, for code that runs by {@link #whenOpen}. */
+    /** Returns the route table, which must exist. Intended for code that was started by {@link #whenOpen}. */
     RouteTable openTable() {
         RouteTable routes = table;
         if (routes == null) {
@@ -423,8 +460,10 @@ public final class Router implements Routes {
     }
 
     /**
-     * Writes to a group whatever it owns, such as one that was added by {@link #addShard}. Any thread; the completion
-     * is called on a loop. However much the application has under way, this is not refused: it may be what helps.
+     * Sends a command to a Raft group regardless of slot ownership, for example to a group added by {@link #addShard}.
+     * The command bypasses admission control, because the command may be needed to relieve an overload.
+     *
+     * <p>This method may be called from any thread. The completion is normally invoked on an event loop.
      */
     public void writeTo(int group, Command command, long deadlineNanos, Completion<CommandResult> completion) {
         submit(
@@ -435,9 +474,10 @@ public final class Router implements Routes {
     }
 
     /**
-     * Reads from a group whatever it owns. Any thread; the completion is called on a loop.
+     * Sends a query to a Raft group regardless of slot ownership. This method may be called from any thread. The
+     * completion is normally invoked on an event loop.
      *
-     * @param bytes what it holds of this node's admission, or {@link #ALWAYS_ADMITTED}
+     * @param bytes the size that counts toward this node's admission limit, or {@link #ALWAYS_ADMITTED}
      */
     public void readFrom(
             int group,
@@ -480,15 +520,15 @@ public final class Router implements Routes {
         return admission;
     }
 
-    /** Whether the node serves no more. */
+    /** Returns whether the router has been shut down and rejects all operations. */
     public boolean isShutDown() {
         return refusal != null;
     }
 
     /**
-     * Hands an operation to its shard's client.
+     * Passes an operation through admission control and then to the client of its shard.
      *
-     * @param bytes what it holds of this node's admission, or {@link #ALWAYS_ADMITTED}
+     * @param bytes the size that counts toward this node's admission limit, or {@link #ALWAYS_ADMITTED}
      */
     void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         if (bytes == ALWAYS_ADMITTED || admission.take(operation, bytes)) {

@@ -4,18 +4,24 @@ import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The routing information that a shard's client needs of other shards. Thread-safe; nothing blocks. */
+/**
+ * The routing information about other shards that a {@link ShardClient} needs. Implementations are thread-safe and
+ * never block.
+ */
 interface Routes {
 
-    /** Who owns what; null until that is known. */
+    /** Returns the current route table, or null if the cluster has not formed yet. */
     @Nullable
     RouteTable table();
 
-    /** Another node says so. */
+    /** Records the slot owners and their leaders that another node has reported. */
     void learn(List<Owner> owners);
 
     /**
-     * A shard has said that it does not own {@code slot}, which the table says it does; for a query about several, -1.
+     * Reports that the route table is stale, because a shard has responded that it does not own a slot that the table
+     * assigns to that shard.
+     *
+     * @param slot the slot, or -1 if the request was a query for several slots
      */
     void isStale(int slot);
 }

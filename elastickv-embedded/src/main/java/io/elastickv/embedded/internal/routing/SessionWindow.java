@@ -5,39 +5,48 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session of this node at one shard: its id, the commands in it whose results have not arrived, in the order of
- * their sequence numbers, and those that wait for a place. A command that has gone on to another shard with its number
- * stays in it until it has ended there. One that was certainly not applied gives its place back, and gets another
- * number when it is tried again. Owned by the shard's client.
+ * Assigns sequence numbers to the commands that this node sends to one shard, so that the shard can deduplicate
+ * retries. The window holds the current client session, the session's unanswered commands in sequence order, and the
+ * commands that wait for a number. Only the shard's {@link ShardClient} uses an instance.
  *
- * <p>What a session may have under way is a span of numbers. One command whose outcome stays unknown for long would
- * hold up all that come a span later; so another session takes over when few are left in a full one, which ends with
- * the last of them.
+ * <p>A command that moves to another shard with its number stays in this window until the command finishes there. A
+ * command that was definitely not applied releases its number, and gets a new number when it is retried.
+ *
+ * <p>A session limits the distance between its oldest unanswered number and its newest number. A single command whose
+ * outcome stays unknown for a long time would therefore eventually block all new commands. To prevent that, a new
+ * session replaces a full session in which only few commands are still unanswered. The replaced session ends when its
+ * last command finishes.
  */
 final class SessionWindow {
 
-    /** The most numbers of one session under way: what bounds the results that the state machine keeps for it. */
+    /**
+     * The maximum span of sequence numbers that a session may have in flight. This limit bounds the number of results
+     * that the state machine keeps for the session.
+     */
     private static final int MAX_COMMANDS = 16_384;
-    /** A full session with fewer commands under way is succeeded by another. */
+    /** A full session is replaced by a new session if fewer than this many of its commands are in flight. */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;
-    /** So many full sessions may wait for their last commands; they bound what the state machine keeps, too. */
-    private static final int MAX_FORMER = 8;
+    /**
+     * The maximum number of replaced sessions that may still have commands in flight. This limit also bounds the number
+     * of results that the state machine keeps.
+     */
+    private static final int MAX_REPLACED = 8;
 
-    /** One session at the shard. */
+    /** A client session that the shard has opened for this node. */
     static final class Session {
         final long id;
         private final long openedMillis;
         private final ArrayDeque<Place> places = new ArrayDeque<>();
         private long nextSequence = 1;
-        private int underWay;
-        private boolean former;
+        private int inFlight;
+        private boolean replaced;
 
         private Session(long id, long openedMillis) {
             this.id = id;
             this.openedMillis = openedMillis;
         }
 
-        /** A number that no command of it has. */
+        /** Returns a sequence number that no command of this session has used. */
         long unusedSequence() {
             return nextSequence;
         }
@@ -47,11 +56,11 @@ final class SessionWindow {
         }
     }
 
-    /** A command's number in a session. */
+    /** The sequence number that a command holds in a session. */
     static final class Place {
         private final Session session;
         private final long sequence;
-        /** Whether the command has ended, or has left the number behind. */
+        /** Whether the command has finished or has released this number. */
         private boolean ended;
 
         private Place(Session session, long sequence) {
@@ -62,58 +71,67 @@ final class SessionWindow {
 
     private final ArrayDeque<ShardOperation.Write> waiting = new ArrayDeque<>();
     private final ArrayDeque<Session> ended = new ArrayDeque<>();
-    private @Nullable Session present;
-    private int former;
+    private @Nullable Session current;
+    private int replaced;
 
-    /** Whether there is a session. */
+    /** Returns whether there is a current session. */
     boolean isOpen() {
-        return present != null;
+        return current != null;
     }
 
-    /** Whether a session is needed: there is none, or a few old commands hold up all others. */
+    /**
+     * Returns whether a new session should be opened, either because there is no session or because a few old commands
+     * keep the current session full.
+     */
     boolean wantsAnother() {
-        return present == null || (present.isFull() && present.underWay < FEW_COMMANDS && former < MAX_FORMER);
+        return current == null || (current.isFull() && current.inFlight < FEW_COMMANDS && replaced < MAX_REPLACED);
     }
 
-    /** Whether there is a session in which something was sent: the shard may remember results of it. */
+    /** Returns whether a command has been numbered in the current session, so that the shard may be keeping results. */
     boolean isUsed() {
-        return present != null && present.nextSequence > 1;
+        return current != null && current.nextSequence > 1;
     }
 
-    /** The session's id; 0 if there is none. */
+    /** Returns the ID of the current session, or 0 if there is no session. */
     long id() {
-        return present == null ? 0 : present.id;
+        return current == null ? 0 : current.id;
     }
 
-    /** There is a session, or another one, from now on. */
+    /** Makes a newly opened session the current session, replacing the previous session if there is one. */
     void opened(CommandResult.SessionOpened opened) {
-        Session before = present;
-        present = new Session(opened.sessionId(), opened.openedMillis());
+        Session before = current;
+        current = new Session(opened.sessionId(), opened.openedMillis());
         if (before != null) {
-            before.former = true;
-            former++;
+            before.replaced = true;
+            replaced++;
             trim(before);
         }
     }
 
-    /** The shard does not know the session any more: nothing of it will be told to the shard any more. */
+    /**
+     * Discards the current session because the shard no longer knows it. No further results of that session are
+     * acknowledged to the shard.
+     */
     void lost() {
-        if (present != null) {
-            present.places.clear();
-            present = null;
+        if (current != null) {
+            current.places.clear();
+            current = null;
         }
     }
 
-    /** Gives {@code write} its place and number; if there is no room or no session, it waits. */
+    /**
+     * Assigns the next sequence number to the write and returns true. If there is no session or the session is full,
+     * queues the write and returns false.
+     */
     boolean enter(ShardOperation.Write write) {
-        Session session = present;
+        Session session = current;
         if (session == null || session.isFull()) {
             waiting.add(write);
             return false;
         }
         Place place = new Place(session, session.nextSequence++);
         session.places.add(place);
-        session.underWay++;
+        session.inFlight++;
         write.place = place;
         write.sessionId = session.id;
         write.openedMillis = session.openedMillis;
@@ -121,35 +139,38 @@ final class SessionWindow {
         return true;
     }
 
-    /** A command that waits, for which there is room now; null if there is none. */
+    /** Removes and returns the next queued write, or returns null if no write is queued or the session has no room. */
     ShardOperation.@Nullable Write nextToEnter() {
-        if (present == null || present.isFull()) {
+        if (current == null || current.isFull()) {
             return null;
         }
         ShardOperation.Write next;
         while ((next = waiting.poll()) != null && next.done) {
-            // Its time was up while it waited.
+            // Skip writes that timed out in the queue.
         }
         return next;
     }
 
-    /** Whether commands wait. */
+    /** Returns whether any unfinished write is waiting for a sequence number. */
     boolean hasWaiting() {
         forgetEnded();
         return !waiting.isEmpty();
     }
 
-    /** Lets go of those whose time was up while they waited. */
+    /** Removes the writes that timed out in the queue. */
     void forgetEnded() {
         waiting.removeIf(write -> write.done);
     }
 
-    /** {@code write}, which waits, goes elsewhere. */
+    /** Removes a write from the queue because the write is being rerouted. */
     void removeWaiting(ShardOperation.Write write) {
         waiting.remove(write);
     }
 
-    /** Takes {@code write} out of the session: it has certainly not been applied with its number, and never will be. */
+    /**
+     * Releases the write's sequence number. The caller must be sure that the write has not been applied with that
+     * number and never will be.
+     */
     void leave(ShardOperation.Write write) {
         ended(write);
         write.place = null;
@@ -157,12 +178,15 @@ final class SessionWindow {
         write.sequence = 0;
     }
 
-    /** The command has ended, here or elsewhere; forgets the oldest ones, as far as they have. */
+    /**
+     * Records that the write has finished, at this shard or at another shard, and advances the window past the oldest
+     * finished commands.
+     */
     void ended(ShardOperation.Write write) {
         Place place = write.place;
         if (place != null && !place.ended) {
             place.ended = true;
-            place.session.underWay--;
+            place.session.inFlight--;
             trim(place.session);
         }
     }
@@ -172,32 +196,35 @@ final class SessionWindow {
         while ((head = session.places.peek()) != null && head.ended) {
             session.places.poll();
         }
-        if (session.former && session.places.isEmpty()) {
-            session.former = false;
-            former--;
+        if (session.replaced && session.places.isEmpty()) {
+            session.replaced = false;
+            replaced--;
             ended.add(session);
         }
     }
 
-    /** A former session whose last command has ended: the shard may forget its results. Null if there is none. */
+    /**
+     * Removes and returns a replaced session whose last command has finished, or returns null if there is none. The
+     * shard may discard the results of that session.
+     */
     @Nullable
     Session nextEnded() {
         return ended.poll();
     }
 
     /**
-     * The oldest command of the session whose result has not arrived: {@code write} itself, or one before it; 0, which
-     * says nothing, for a command of a lost session.
+     * Returns the oldest unanswered sequence number in the write's session, which is at most the write's own number.
+     * Returns 0, which acknowledges nothing, if the session has been lost.
      */
     long ackedBelow(ShardOperation.Write write) {
         Place oldest = write.place == null ? null : write.place.session.places.peek();
         return oldest == null ? 0 : Math.min(oldest.sequence, write.sequence);
     }
 
-    /** Forgets all. */
+    /** Discards the current session, the ended sessions and all queued writes. */
     void clear() {
         waiting.clear();
         ended.clear();
-        present = null;
+        current = null;
     }
 }

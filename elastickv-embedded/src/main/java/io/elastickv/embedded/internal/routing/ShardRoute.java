@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard as the router knows it: what it owns, which nodes have a replica and who leads it, as far as known. There is
- * one for a shard as long as it owns anything. Thread-safe.
+ * The router's current knowledge of a shard: its slots, the nodes that have a replica, and its leader. The router keeps
+ * one instance per shard for as long as the shard owns a slot. This class is thread-safe.
  */
 public final class ShardRoute {
 
@@ -17,7 +17,10 @@ public final class ShardRoute {
 
     private record Replicas(long epoch, List<String> nodes) {}
 
-    /** Below the epoch of a group's first configuration, so that this too replaces a guess. */
+    /**
+     * The epoch of a guessed replica list. The value is lower than the epoch of a Raft group's first configuration, so
+     * that every real configuration replaces the guess.
+     */
     private static final long GUESSED = 0;
 
     private final int id;
@@ -25,17 +28,19 @@ public final class ShardRoute {
     private volatile List<SlotRange> slots;
     private volatile Replicas replicas;
     private volatile Set<Bytes> relieved = Set.of();
-    /** Set by the router before anybody else sees the route. */
+    /** The client for this shard. The router sets this field before publishing the route. */
     private volatile @Nullable ShardClient client;
 
     private volatile Leader leader = new Leader(0, null);
     private volatile @Nullable String trouble;
 
     /**
-     * A shard whose leader is not known yet.
+     * Creates the route of a shard whose leader is not known yet.
      *
-     * @param ownershipEpoch of what it owns
-     * @param replicas where its replicas may be; any news of them count more
+     * @param id the shard's ID
+     * @param ownershipEpoch the epoch at which the shard owned {@code slots}
+     * @param slots the slots that the shard owns
+     * @param replicas a guess at the nodes that have a replica, which {@link #learnReplicas} overrides
      */
     public ShardRoute(int id, long ownershipEpoch, List<SlotRange> slots, List<String> replicas) {
         this.id = id;
@@ -44,71 +49,75 @@ public final class ShardRoute {
         this.replicas = new Replicas(GUESSED, List.copyOf(replicas));
     }
 
-    /** The shard's number. */
+    /** Returns the shard's ID. */
     public int id() {
         return id;
     }
 
-    /** The version of its ownership and membership. */
+    /** Returns a number that increases whenever the shard's slot ownership or membership changes. */
     public long epoch() {
         return ownershipEpoch + Math.max(0, replicas.epoch - 1);
     }
 
-    /** The version of its ownership alone. */
+    /** Returns a number that increases whenever the shard's slot ownership changes. */
     public long ownershipEpoch() {
         return ownershipEpoch;
     }
 
-    /** By the one who keeps the book. */
+    /** Sets the ownership epoch. Called by {@link RouteBook}. */
     void ownershipEpoch(long epoch) {
         ownershipEpoch = epoch;
     }
 
-    /** By the one who keeps the book. */
+    /** Sets the slots that the shard owns. Called by {@link RouteBook}. */
     void slots(List<SlotRange> owned) {
         slots = List.copyOf(owned);
     }
 
     /**
-     * The keys whose linearizable reads all replicas share, because they are too many for one. Each reads at its own
-     * confirmed point, so the answers are as good as the leader's.
+     * Returns the hot keys whose linearizable reads are spread over all replicas, because one replica cannot serve them
+     * all. Each replica reads at a confirmed read index, so its results are as consistent as the leader's.
      */
     public Set<Bytes> relieved() {
         return relieved;
     }
 
-    /** Sets {@link #relieved()}. */
+    /** Sets the hot keys that {@link #relieved()} returns. */
     public void relieved(Set<Bytes> keys) {
         relieved = Set.copyOf(keys);
     }
 
-    /** The way there; null before the router has one. */
+    /** Returns the client for this shard, or null if the router has not created the client yet. */
     @Nullable
     ShardClient client() {
         return client;
     }
 
-    /** By the router. */
-    void client(ShardClient way) {
-        client = way;
+    /** Sets the client for this shard. Called by {@link Router}. */
+    void client(ShardClient shardClient) {
+        client = shardClient;
     }
 
-    /** What it owns, ordered; also what nobody else claims yet that it has lost. */
+    /**
+     * Returns the shard's slots in ascending order. The list includes slots that the shard has lost if no claim of the
+     * new owner has arrived yet.
+     */
     public List<SlotRange> slots() {
         return slots;
     }
 
-    /** The nodes that have a replica, of those that vote. */
+    /** Returns the nodes that have a voting replica. */
     public List<String> replicas() {
         return replicas.nodes;
     }
 
     /**
-     * Learns where the replicas are; {@code epoch} is one more than the version of the group's configuration, and news
-     * of an older one are ignored. What is known may be out of date at any time: a node that has no replica any more
-     * says so.
+     * Updates the list of replicas, unless the new list is empty or not newer than the known list. The known list may
+     * be outdated at any time. That is harmless, because a node that no longer has a replica says so in its response.
      *
-     * @return whether anything changed
+     * @param epoch the version of the Raft group's configuration plus one
+     * @param nodes the nodes that have a voting replica
+     * @return whether the list was updated
      */
     public synchronized boolean learnReplicas(long epoch, List<String> nodes) {
         if (epoch <= replicas.epoch || nodes.isEmpty()) {
@@ -118,30 +127,34 @@ public final class ShardRoute {
         return true;
     }
 
-    /** Why the shard cannot have a leader, as far as known; part of what callers are told who waited in vain. */
+    /**
+     * Returns the known reason why the shard cannot elect a leader, or null if no reason is known. The reason is
+     * included in the error message of operations that time out.
+     */
     public @Nullable String trouble() {
         return trouble;
     }
 
-    /** Notes why the shard cannot have a leader; null if it can. */
+    /** Sets the reason why the shard cannot elect a leader. Null clears the reason. */
     public void trouble(@Nullable String reason) {
         trouble = reason;
     }
 
-    /** Who leads, as far as known. */
+    /** Returns the node that is believed to be the leader, or null if no leader is known. */
     public @Nullable String leader() {
         return leader.node;
     }
 
-    /** The term in which {@link #leader()} leads. */
+    /** Returns the Raft term to which {@link #leader()} refers. */
     public long term() {
         return leader.term;
     }
 
     /**
-     * Learns who leads; news of an older term are ignored, and so is "nobody" where a leader of the same term is known.
+     * Records the leader of a term. Information about an older term is ignored. A null leader is ignored if the term is
+     * already known.
      *
-     * @return whether anything changed
+     * @return whether the known term or leader changed
      */
     public boolean learn(long term, @Nullable String node) {
         synchronized (this) {
@@ -151,17 +164,18 @@ public final class ShardRoute {
             }
             leader = new Leader(term, node);
         }
-        ShardClient way = client;
-        if (way != null && node != null) {
-            way.leaderLearned();
+        ShardClient shardClient = client;
+        if (shardClient != null && node != null) {
+            shardClient.leaderLearned();
         }
         return true;
     }
 
     /**
-     * The replica here has lost touch with the leader of {@code term}, or never knew one.
+     * Records that the local replica has lost contact with the leader of the given term, or has never known that
+     * leader.
      *
-     * @return whether anything changed
+     * @return whether the known term or leader changed
      */
     public synchronized boolean lost(long term) {
         Leader known = leader;
@@ -172,7 +186,10 @@ public final class ShardRoute {
         return true;
     }
 
-    /** Forgets that {@code node} leads, because it is gone. */
+    /**
+     * Clears the known leader if the leader is the given node, which has become unavailable. Returns whether the leader
+     * was cleared.
+     */
     public synchronized boolean forget(String node) {
         Leader known = leader;
         if (node.equals(known.node)) {
@@ -182,18 +199,21 @@ public final class ShardRoute {
         return false;
     }
 
-    /** The replica after {@code node} in the order of replicas, or the first; null if none is known. */
+    /**
+     * Returns the replica that follows {@code node} in cyclic order, or the first replica if {@code node} is null or
+     * not a replica. Returns null if no replica is known.
+     */
     @Nullable
     String replicaAfter(@Nullable String node) {
         List<String> nodes = replicas.nodes;
         if (nodes.isEmpty()) {
             return null;
         }
-        int place = node == null ? -1 : nodes.indexOf(node);
-        return nodes.get((place + 1) % nodes.size());
+        int index = node == null ? -1 : nodes.indexOf(node);
+        return nodes.get((index + 1) % nodes.size());
     }
 
-    /** The first replica after {@code node} that is {@code reachable}; null if none is. */
+    /** Returns the first reachable replica after {@code node} in cyclic order, or null if no replica is reachable. */
     @Nullable
     String replicaAfter(@Nullable String node, Predicate<String> reachable) {
         String next = node;

@@ -6,16 +6,19 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Lets a call pass once the cluster version that brought it is active. In a new cluster, and after a start, it takes a
- * moment until that is known; later, who asks too early is refused at once. Thread-safe.
+ * Holds back an operation until the cluster version that introduced the operation is active.
+ *
+ * <p>A node that has just started or formed a cluster needs a moment to learn the active version, so operations wait
+ * during a grace period. After the grace period, an operation that needs an inactive version fails at the next call of
+ * {@link #expire}. This class is thread-safe.
  */
 final class VersionGate {
-    /** So long after the start a node knows what the members of its cluster understand. */
-    private static final long NEWS_NANOS = 10_000_000_000L;
+    /** The time after joining the cluster within which a node learns which versions the other members support. */
+    private static final long GRACE_PERIOD_NANOS = 10_000_000_000L;
 
     private final Map<Integer, WaitingRoom> rooms = new HashMap<>();
     private volatile int active = ClusterVersion.FIRST;
-    private volatile long knownNanos;
+    private volatile long graceEndNanos;
 
     VersionGate(String self, int maxOperations) {
         for (int version = ClusterVersion.SECOND; version <= ClusterVersion.CURRENT; version++) {
@@ -23,12 +26,14 @@ final class VersionGate {
         }
     }
 
-    /** The node is in its cluster. */
+    /** Starts the grace period. Called when the node has become part of its cluster. */
     void opened(long nowNanos) {
-        knownNanos = nowNanos + NEWS_NANOS;
+        graceEndNanos = nowNanos + GRACE_PERIOD_NANOS;
     }
 
-    /** For one thread. */
+    /**
+     * Records that a version is active and starts the operations that waited for it. Must not be called concurrently.
+     */
     void activated(int version) {
         int before = active;
         active = Math.max(before, version);
@@ -48,7 +53,7 @@ final class VersionGate {
             start.run();
         } else {
             Objects.requireNonNull(rooms.get(version))
-                    .enter(deadlineNanos - knownNanos < 0 ? deadlineNanos : knownNanos, completion, start);
+                    .enter(deadlineNanos - graceEndNanos < 0 ? deadlineNanos : graceEndNanos, completion, start);
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations that came before the cluster had formed: they start when it has, if their time is not up before.
- * Thread-safe.
+ * Holds operations until a one-time event occurs, such as the formation of the cluster or the activation of a cluster
+ * version. An operation fails if its deadline passes first. This class is thread-safe.
  */
 final class WaitingRoom {
 
@@ -24,13 +24,16 @@ final class WaitingRoom {
     private boolean open;
     private @Nullable String refusal;
 
-    /** One for at most so many operations of node {@code self}. */
+    /** Creates a waiting room for at most {@code maxOperations} operations of the node named {@code self}. */
     WaitingRoom(String self, int maxOperations) {
         this.self = self;
         this.maxOperations = maxOperations;
     }
 
-    /** Lets {@code start} wait, or runs it if there is nothing to wait for any more. */
+    /**
+     * Runs {@code start} now if the room is open, and otherwise when the room opens. Fails {@code completion} instead
+     * if the room is full or closed.
+     */
     void enter(long deadlineNanos, Completion<?> completion, Runnable start) {
         String refused;
         boolean full = false;
@@ -56,7 +59,7 @@ final class WaitingRoom {
         }
     }
 
-    /** The cluster has formed: all start. */
+    /** Starts all waiting operations, and lets future operations start immediately. */
     void open() {
         List<Waiting> start;
         synchronized (this) {
@@ -64,18 +67,19 @@ final class WaitingRoom {
             start = new ArrayList<>(waiting);
             waiting.clear();
         }
-        for (Waiting one : start) {
+        for (Waiting operation : start) {
             try {
-                one.start.run();
+                operation.start.run();
             } catch (RuntimeException e) {
-                // The others must not wait for ever because of it.
-                one.completion.failure(
+                // An operation that fails to start must not leave the remaining operations waiting
+                // forever.
+                operation.completion.failure(
                         new UnavailableException("node " + self + ": could not start the operation: " + e));
             }
         }
     }
 
-    /** The node has ended: all fail, and so do those that still come. */
+    /** Fails all waiting and future operations. Called when the node shuts down. */
     void close(String reason) {
         List<Waiting> unstarted;
         synchronized (this) {
@@ -83,25 +87,25 @@ final class WaitingRoom {
             unstarted = new ArrayList<>(waiting);
             waiting.clear();
         }
-        for (Waiting one : unstarted) {
-            one.completion.failure(new UnavailableException("node " + self + ": " + reason));
+        for (Waiting operation : unstarted) {
+            operation.completion.failure(new UnavailableException("node " + self + ": " + reason));
         }
     }
 
-    /** Fails those whose time is up, and says what they waited for. */
+    /** Fails the operations whose deadline has passed. The error message includes the text from {@code problem}. */
     void expire(long nowNanos, Supplier<String> problem) {
         List<Waiting> due = new ArrayList<>();
         synchronized (this) {
-            waiting.removeIf(one -> {
-                boolean late = nowNanos - one.deadlineNanos >= 0;
+            waiting.removeIf(operation -> {
+                boolean late = nowNanos - operation.deadlineNanos >= 0;
                 if (late) {
-                    due.add(one);
+                    due.add(operation);
                 }
                 return late;
             });
         }
-        for (Waiting one : due) {
-            one.completion.failure(new UnavailableException("node " + self + " " + problem.get()));
+        for (Waiting operation : due) {
+            operation.completion.failure(new UnavailableException("node " + self + " " + problem.get()));
         }
     }
 }

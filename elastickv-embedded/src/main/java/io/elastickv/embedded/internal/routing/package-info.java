@@ -2,8 +2,8 @@
  * Routes each operation from its key to the slot, the shard and the shard's leader. The package forwards operations to
  * other nodes, retries them until the caller's deadline, and uses client sessions to apply each write exactly once.
  *
- * <p>Large because a call's state is shared, without locks, by the classes along its way on one event loop; it stays
- * package-private that way.
+ * <p>The classes that process an operation share its mutable state on one event loop, without locks. They are all in
+ * this one large package so that the state can remain package-private.
  */
 @NullMarked
 package io.elastickv.embedded.internal.routing;

@@ -24,10 +24,16 @@ public final class Liveness {
      */
     private static final long MIN_OBSERVED_MILLIS = 1_000;
 
-    /** The most that the time between two checks counts for. A leader that was paused has not observed anything. */
+    /**
+     * The maximum time that one interval between checks adds to the observed silence. A longer interval means that the
+     * leader was paused and could not have observed heartbeats.
+     */
     private static final long MAX_STEP_MILLIS = 300;
 
-    /** The silence after which the probe is sent. The next check then falls at about two seconds. */
+    /**
+     * The time without a heartbeat after which the leader sends the probe. The following check then happens after about
+     * two seconds of silence.
+     */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
     /** After a probe, the leader waits this many times the duration of the probe for a delayed heartbeat. */

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The transactions that have intents in a shard, each with the last sign of life from its coordinator. Heartbeats only
- * influence what the leader's resolver proposes, never the result of a command, so they are not stored. Must be used on
- * the apply thread.
+ * The transactions that have intents in a shard, each with the time of its coordinator's last heartbeat. Heartbeats
+ * influence only which commands the leader's resolver proposes, never the result of a command, so heartbeats are not
+ * stored. This class must be used on the apply thread.
  */
 public final class PreparedTransactions {
     /** A transaction that has at least one intent in the shard. */
