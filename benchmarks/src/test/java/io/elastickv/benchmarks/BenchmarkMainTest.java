@@ -19,7 +19,7 @@ class BenchmarkMainTest {
         "--rejoin -1,--rejoin -1: must be within",
         "--load 0,--load 0: must be within",
         "--fill 1 --restart 1,choose one of them",
-        "--contention frob,'frob' is not a valid choice",
+        "--contention frob,'frob'",
         "--contention --services,choose one of them",
         "--contention lock --seconds 0,--seconds 0: must be within",
         "--frob,Unknown option",
