@@ -10,6 +10,8 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.history.HistoryLines;
 import io.elastickv.embedded.history.HistoryRecorder;
+import io.elastickv.embedded.workloads.CounterWorkload;
+import io.elastickv.embedded.workloads.TransactionFunctionWorkload;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * {@code secret}, {@code memoryLimit}, {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage},
  * {@code durability} and {@code leases}, and one of {@code seeds}, {@code join}, or {@code dns} with {@code founder}.
  * {@code checkpointBytes} makes checkpoints frequent and log files small. {@code crashes} enables the commands of
- * {@link ProcessCrashes}.
+ * {@link ProcessCrashes}. {@code functions} registers the functions of the workloads of {@link ServicesChaosIT}.
  *
  * <p>The process prints {@code serving} when it has written and read a key of every shard. It reads these commands from
  * standard input:
@@ -102,6 +104,10 @@ public final class ProcessNode {
         }
         System.out.println(ProcessMember.STARTED + " after " + millisSince(beganNanos) + " ms in main");
         try (ElastickvNode node = started) {
+            if (settings.containsKey("functions")) {
+                CounterWorkload.register(node);
+                TransactionFunctionWorkload.register(node);
+            }
             ProcessNode process = new ProcessNode(node, settings, crashes);
             process.tellServing(beganNanos);
             BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -250,7 +256,7 @@ public final class ProcessNode {
             return "resumed";
         }
         if (question[0].equals("services")) {
-            return services(question[1].equals("start"));
+            return services(question[1]);
         }
         if (question[0].equals("burst")) {
             return ValueBurst.run(
@@ -259,12 +265,19 @@ public final class ProcessNode {
         return crashes == null ? "failed: started without crashes" : crashes.answer(node, question);
     }
 
-    /** Starts a {@link ServicesLoad}, or stops the load and returns its number of iterations. */
-    private String services(boolean start) {
+    /**
+     * Controls a {@link ServicesLoad}. The answer to {@code start} is the library's version, and the answer to
+     * {@code stop} is the number of iterations.
+     */
+    private String services(String command) {
         try {
-            if (start) {
+            if (command.equals("start")) {
                 services = ServicesLoad.start(node);
-                return "started";
+                return Integer.toString(ServicesLoad.libraryVersion());
+            }
+            if (command.equals("progress")) {
+                Objects.requireNonNull(services).awaitProgress();
+                return "progressed";
             }
             return Long.toString(Objects.requireNonNull(services).stopAndCheck());
         } catch (RuntimeException | AssertionError e) {

@@ -7,8 +7,11 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.workloads.CounterWorkload;
 import io.elastickv.embedded.workloads.ElectionWorkload;
+import io.elastickv.embedded.workloads.EphemeralWorkload;
 import io.elastickv.embedded.workloads.LockWorkload;
 import io.elastickv.embedded.workloads.MirrorWorkload;
+import io.elastickv.embedded.workloads.RangeWorkload;
+import io.elastickv.embedded.workloads.TransactionFunctionWorkload;
 import io.elastickv.embedded.workloads.TransactionWorkload;
 import io.elastickv.embedded.workloads.WatchWorkload;
 import io.elastickv.embedded.workloads.Workload;
@@ -37,8 +40,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests locks, elections, watches, functions and transactions while five processes are partitioned, killed and paused.
- * Meanwhile, shards split, merge and move, and the calling nodes are cut off in the middle of operations.
+ * Tests locks, elections, ephemeral entries, watches, functions and transactions while five processes are partitioned,
+ * killed and paused. Meanwhile, shards split, merge and move, and the callers are cut off in the middle of operations.
  * {@code -Delastickv.chaos.seconds} and {@code -Delastickv.chaos.seed} work as in {@link PartitionIT}.
  */
 @Tag("netns")
@@ -50,7 +53,8 @@ final class ServicesChaosIT {
     Path directory;
 
     private final long seed = Long.getLong("elastickv.chaos.seed", System.nanoTime());
-    private final Map<String, String> settings = new HashMap<>(Map.of("checkpointBytes", "200000"));
+    private final Map<String, String> settings =
+            new HashMap<>(Map.of("checkpointBytes", "200000", "functions", "true"));
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private volatile int cutOff = -1;
 
@@ -72,14 +76,14 @@ final class ServicesChaosIT {
     @CsvSource(
             delimiter = '#',
             value = {
-                "Leases # place.token() == token # place.token() >= token # was written twice",
-                "TicketQueue # taken += place # taken = place # two holders",
-                "History # tailMap(reached, false) # tailMap(ChangePosition.after(reached.version() + 1), false) # never seen",
-                "Intents # changes || lock.exclusive # changes && lock.exclusive # not serializable"
+                "Leases # queue.holders.containsKey(token) # queue.holders.ceilingKey(token) != null # was written twice",
+                "LockQueue # heldPermits += sign # heldPermits += 0 * sign # two holders",
+                "ChangeLog # position.compareTo(reached) > 0 # position.version() > reached.version() + 1 # never seen",
+                "Intents # changes || held.blocksReaders # changes && held.blocksReaders # not serializable"
             })
     void aPlantedBugIsFound(String type, String right, String wrong, String finding) throws Exception {
         String source =
-                Files.readString(Path.of("src/main/java/io/elastickv/embedded/internal/system", type + ".java"));
+                Files.readString(Path.of("src/main/java/io/elastickv/embedded/internal/servicestate", type + ".java"));
         assertThat(source).containsOnlyOnce(right);
         Path planted = Files.writeString(directory.resolve(type + ".java"), source.replace(right, wrong));
         settings.put(
@@ -133,7 +137,11 @@ final class ServicesChaosIT {
                 open(new CounterWorkload(callers, seed)),
                 open(new LockWorkload(callers, seed)),
                 open(new ElectionWorkload(callers, seed)),
-                open(new TransactionWorkload(callers, seed)));
+                open(new EphemeralWorkload(callers, seed)),
+                open(new TransactionWorkload(callers, seed)),
+                open(new RangeWorkload(callers, seed)),
+                open(new TransactionFunctionWorkload(callers, seed, true)),
+                open(new TransactionFunctionWorkload(callers, seed, false)));
         ScheduledExecutorService cutter = Executors.newSingleThreadScheduledExecutor();
         opened.push(cutter::shutdownNow);
         SplittableRandom random = new SplittableRandom(seed);

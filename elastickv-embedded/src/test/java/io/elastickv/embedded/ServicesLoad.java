@@ -3,31 +3,53 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
+import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedSemaphore;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Fence;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Uses plain operations, a map, a watch, a lock and transactions through one node, and records every failure. Each
- * iteration increments shared counters, so the counters must equal the total number of iterations of all loads. Only
- * the API of commit 385b628a is used, because this class also runs with that commit's library.
+ * Uses plain operations, a map, a watch, locks, transactions and functions through one node, and records every failure.
+ * Each iteration increments shared counters, so the counters must equal the total number of iterations of all loads.
+ * This class also runs with the library of commit 385b628a, and then uses only the API of that commit.
  */
 final class ServicesLoad implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int MAX_ITERATIONS = 1_000_000;
+    private static final Codec<Long> NUMBERS = Codecs.int64();
     private static final Bytes PLAIN = Bytes.utf8("services-plain");
+    private static final Bytes CALLS = Bytes.utf8("services-calls");
+    private static final Bytes UNKNOWN_CALLS = Bytes.utf8("services-unknown-calls");
+    private static final Bytes TRANSFERS = Bytes.utf8("services-transfers");
+    private static final Bytes LAST_TOKEN = Bytes.utf8("{services}token");
+
+    /** Counters that are written with a fence. The first counter is in the slot of the lock. */
+    private static final List<Bytes> FENCED = List.of(Bytes.utf8("{services}fenced"), Bytes.utf8("services-fenced"));
+
+    /** Accounts in different slots of both shards. The balances add up to 0. */
+    private static final List<Bytes> ACCOUNTS =
+            List.of(Bytes.utf8("{a}account"), Bytes.utf8("{b}account"), Bytes.utf8("{c}account"));
 
     private final ElastickvNode node;
     private final KeyValueStore store;
@@ -37,20 +59,28 @@ final class ServicesLoad implements AutoCloseable {
     private final Queue<String> failures = new ConcurrentLinkedQueue<>();
     private final AtomicLong completed = new AtomicLong();
     private final AtomicLong watched = new AtomicLong();
+    private final Map<String, Long> lastEventByLoad = new HashMap<>(Map.of(id, 0L));
     private final Watch.Registration watching;
     private final Thread thread = new Thread(this::run, "services-load");
     private volatile boolean stopping;
-    private long lastToken;
 
     private ServicesLoad(ElastickvNode node) {
         this.node = node;
         this.store = node.store().withTimeout(TIMEOUT);
         this.counters = counters(node);
-        this.progress = node.map("progress", Codecs.utf8(), Codecs.int64()).withTimeout(TIMEOUT);
+        this.progress = node.map("progress", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
+        node.functions().register("services-add", (entry, argument) -> {
+            entry.set(NUMBERS.encode(number(entry.value()) + 1));
+            return entry.value().orElseThrow();
+        });
+        if (libraryVersion() >= ClusterVersion.THIRD) {
+            node.functions().registerTransaction("services-transfer", (tx, keys, argument) -> transfer(tx));
+        }
         Watch<String, Long> watch = progress.watch();
         this.watching = watch.from(watch.now()).listen(this::onChange, error -> failures.add("watch: " + error));
     }
 
+    /** Starts a load. Until the load is stopped, the caller must hold the {@link #heldLock}. */
     static ServicesLoad start(ElastickvNode node) {
         ServicesLoad load = new ServicesLoad(node);
         load.thread.setDaemon(true);
@@ -58,18 +88,52 @@ final class ServicesLoad implements AutoCloseable {
         return load;
     }
 
-    /** Returns the values of the shared counters. */
-    static List<Long> totals(ElastickvNode node) {
-        List<Long> totals = new ArrayList<>();
-        totals.add(Long.valueOf(node.store().get(PLAIN).orElseThrow().value().toUtf8()));
-        for (String key : List.of("locked", "left", "right")) {
-            totals.add(counters(node).get(key).orElseThrow());
+    /** Returns the highest cluster version of the library in this process. */
+    static int libraryVersion() {
+        // The field is not a compile-time constant, so its value comes from the library that is actually loaded.
+        return ClusterVersion.CURRENT;
+    }
+
+    /** Returns the lock that every iteration tries to acquire and expects to be refused. */
+    static DistributedSemaphore heldLock(ElastickvNode node) {
+        return node.coordination().withLease(TIMEOUT).mutex("services-held");
+    }
+
+    /** Returns how often the contended lock has passed from a node with one library version to a node with another. */
+    static long handovers(ElastickvNode node, int fromVersion, int toVersion) {
+        return counters(node).get(handover(fromVersion, toVersion)).orElse(0L);
+    }
+
+    private static String handover(long fromVersion, long toVersion) {
+        return fromVersion + " to " + toVersion;
+    }
+
+    /** Checks that each of the given number of iterations has taken effect exactly once. All loads must be stopped. */
+    static void checkTotals(ElastickvNode node, long iterations) {
+        KeyValueStore store = node.store().withTimeout(TIMEOUT);
+        assertThat(store.increment(PLAIN, 0)).as("plain increments").isEqualTo(iterations);
+        assertThat(counters(node).get("locked")).as("increments under the lock").contains(iterations);
+        for (Bytes counter : List.of(FENCED.get(0), FENCED.get(1), TRANSFERS)) {
+            assertThat(read(store, counter)).as(counter.toUtf8()).isEqualTo(iterations);
         }
-        return totals;
+        assertThat(read(store, CALLS))
+                .as("function calls")
+                .isBetween(iterations, iterations + store.increment(UNKNOWN_CALLS, 0));
+        assertThat(ACCOUNTS.stream().mapToLong(account -> read(store, account)).sum())
+                .as("the total of the accounts")
+                .isZero();
     }
 
     private static DistributedMap<String, Long> counters(ElastickvNode node) {
-        return node.map("counters", Codecs.utf8(), Codecs.int64()).withTimeout(TIMEOUT);
+        return node.map("counters", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
+    }
+
+    private static long number(Optional<Bytes> value) {
+        return value.map(NUMBERS::decode).orElse(0L);
+    }
+
+    private static long read(KeyValueStore store, Bytes key) {
+        return number(store.get(key).map(found -> found.value()));
     }
 
     private void run() {
@@ -77,13 +141,11 @@ final class ServicesLoad implements AutoCloseable {
             while (!stopping && completed.get() < MAX_ITERATIONS) {
                 store.increment(PLAIN, 1);
                 incrementUnderLock();
-                store.transact(tx -> {
-                    long left = tx.get(counters, "left").orElse(0L);
-                    assertThat(tx.get(counters, "right").orElse(0L)).isEqualTo(left);
-                    tx.put(counters, "left", left + 1);
-                    tx.put(counters, "right", left + 1);
-                    return left;
-                });
+                assertThat(heldLock(node).tryAcquire(Duration.ZERO))
+                        .as("a second grant of the held lock")
+                        .isEmpty();
+                transferInTurn();
+                callFunction();
                 progress.put(id, completed.get() + 1);
                 completed.incrementAndGet();
             }
@@ -94,30 +156,101 @@ final class ServicesLoad implements AutoCloseable {
 
     /** Only the lock prevents a lost update here. */
     private void incrementUnderLock() throws InterruptedException {
+        Fence fence;
         try (Grant grant = node.coordination()
                 .withLease(TIMEOUT)
-                .mutex("services")
+                .mutex("{services}")
                 .tryAcquire(TIMEOUT)
                 .orElseThrow()) {
-            assertThat(grant.fence().token()).isGreaterThan(lastToken);
-            lastToken = grant.fence().token();
-            counters.put("locked", counters.get("locked").orElse(0L) + 1);
+            fence = grant.fence();
+            assertThat(fence.token()).as("the fencing token").isGreaterThan(read(store, LAST_TOKEN));
+            store.put(LAST_TOKEN, NUMBERS.encode(fence.token()));
+            long count = counters.get("locked").orElse(0L) + 1;
+            counters.put("locked", count);
+            for (Bytes key : FENCED) {
+                assertThat(writeFenced(fence, key, count))
+                        .as("a write by the holder")
+                        .isTrue();
+            }
+            String handover = handover(counters.get("version").orElse(0L), libraryVersion());
+            counters.put(handover, counters.get(handover).orElse(0L) + 1);
+            counters.put("version", (long) libraryVersion());
+        }
+        assertThat(writeFenced(fence, FENCED.get((int) (completed.get() % FENCED.size())), -1))
+                .as("a write after the release")
+                .isFalse();
+    }
+
+    private boolean writeFenced(Fence fence, Bytes key, long value) {
+        return store.execute(Batch.builder()
+                        .require(fence)
+                        .put(key, NUMBERS.encode(value))
+                        .build())
+                .applied();
+    }
+
+    /** Calls a function that increments a counter, and checks that no other call has received the same result. */
+    private void callFunction() {
+        try {
+            long result = NUMBERS.decode(node.functions().call("services-add", CALLS, Bytes.empty()));
+            assertThat(store.increment(Bytes.utf8("services-result-" + result), 1))
+                    .as("the number of calls that returned %d", result)
+                    .isOne();
+        } catch (OutcomeUnknownException e) {
+            // A node of the release gives up the calls that it is running when it is closed.
+            assertThat(e).hasMessageContaining("the node is closed");
+            store.increment(UNKNOWN_CALLS, 1);
+            callFunction();
         }
     }
 
+    /** Runs a transfer, taking turns among the kinds of transactions that this process's library offers. */
+    private void transferInTurn() {
+        long kind = libraryVersion() >= ClusterVersion.THIRD ? completed.get() % 3 : 0;
+        if (kind == 0) {
+            store.transact(this::transfer);
+        } else if (kind == 1) {
+            store.transact(ACCOUNTS, this::transfer);
+        } else {
+            node.functions().transact("services-transfer", ACCOUNTS, Bytes.empty());
+        }
+    }
+
+    /** Moves money between two accounts. Every attempt checks the total, even if the attempt later aborts. */
+    private Bytes transfer(Transaction tx) {
+        long transfers = number(tx.get(TRANSFERS));
+        long[] balances =
+                ACCOUNTS.stream().mapToLong(account -> number(tx.get(account))).toArray();
+        if (Arrays.stream(balances).sum() != 0) {
+            failures.add("an attempt read the balances " + Arrays.toString(balances));
+        }
+        int from = (int) (transfers % ACCOUNTS.size());
+        int to = (from + 1) % ACCOUNTS.size();
+        tx.put(ACCOUNTS.get(from), NUMBERS.encode(balances[from] - transfers - 1));
+        tx.put(ACCOUNTS.get(to), NUMBERS.encode(balances[to] + transfers + 1));
+        tx.put(TRANSFERS, NUMBERS.encode(transfers + 1));
+        return Bytes.empty();
+    }
+
+    /** Checks that the events of each load, including the loads in other processes, arrive in order without gaps. */
     private void onChange(Change<String, Long> change) {
         if (change.kind() != Change.Kind.PUT) {
             failures.add("the watch delivered " + change.kind());
-        } else if (id.equals(change.key())
-                && !Long.valueOf(watched.incrementAndGet()).equals(change.value())) {
-            failures.add("the watch delivered " + change.value() + " instead of " + watched);
+            return;
+        }
+        Long previous = lastEventByLoad.put(change.key(), change.value());
+        if (previous != null && change.value() != previous + 1) {
+            failures.add("the watch delivered " + change.value() + " after " + previous);
+        }
+        if (id.equals(change.key())) {
+            watched.set(change.value());
         }
     }
 
-    /** Waits for several more iterations, and fails if any operation has failed. */
+    /** Waits until several more iterations have completed and been watched, and fails if any operation has failed. */
     void awaitProgress() {
         long target = completed.get() + 3;
-        await().atMost(TIMEOUT).until(() -> completed.get() >= target || !failures.isEmpty());
+        await().atMost(TIMEOUT).until(() -> watched.get() >= target || !failures.isEmpty());
         assertThat(failures).isEmpty();
     }
 

@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Grant;
 import io.elastickv.api.KeyRange;
+import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -22,6 +27,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -100,17 +109,22 @@ final class UpgradeFromReleaseIT {
 
     /**
      * Replaces the members one at a time. The load runs on the client throughout, and on every member except while that
-     * member is being replaced.
+     * member is being replaced. The client holds one lock from before the first restart until after the activation.
      *
      * @param beforeEachRestart runs while at least one member still runs the release
      */
-    private static void upgradeUnderLoad(ProcessCluster cluster, Runnable beforeEachRestart) throws IOException {
-        ClusterAdmin admin = cluster.client().admin();
+    private static void upgradeUnderLoad(ProcessCluster cluster, Runnable beforeEachRestart) throws Exception {
+        ElastickvNode client = cluster.client();
+        ClusterAdmin admin = client.admin();
+        // The hold delays the activation until the load runs on the last member again.
+        admin.holdUpgrade(PATIENCE);
+        Grant held = ServicesLoad.heldLock(client).tryAcquire(PATIENCE).orElseThrow();
+        CompletableFuture<Grant> successor = ServicesLoad.heldLock(client).acquireAsync();
         long iterations = 0;
-        try (SteadyLoad registers = new SteadyLoad(cluster.client());
-                ServicesLoad services = ServicesLoad.start(cluster.client())) {
+        try (SteadyLoad registers = new SteadyLoad(client);
+                ServicesLoad services = ServicesLoad.start(client)) {
             for (int i = 0; i < cluster.size(); i++) {
-                startServices(cluster.member(i));
+                startServices(cluster.member(i), ClusterVersion.SECOND);
             }
             for (int i = 0; i < cluster.size(); i++) {
                 String name = ProcessCluster.nameOf(i);
@@ -119,20 +133,21 @@ final class UpgradeFromReleaseIT {
                     assertThat(status.activeVersion()).isEqualTo(ClusterVersion.SECOND);
                     assertThat(status.nodeVersions()).containsEntry(name, ClusterVersion.SECOND);
                 });
-                beforeEachRestart.run();
+                assertBothVersionsTakeTurns(cluster, services, beforeEachRestart);
                 iterations += stopServices(cluster.member(i));
                 await().atMost(PATIENCE)
-                        .until(() -> cluster.client()
-                                .cluster()
+                        .until(() -> client.cluster()
                                 .readiness(name, Duration.ofMillis(300))
                                 .mayStop());
                 cluster.member(i).stop();
                 cluster.restartEnded();
                 cluster.member(i).awaitServing();
-                startServices(cluster.member(i));
+                startServices(cluster.member(i), ClusterVersion.CURRENT);
                 registers.awaitProgress();
-                services.awaitProgress();
             }
+            awaitProgressEverywhere(cluster, services);
+            assertThat(admin.upgradeStatus(PATIENCE).activeVersion()).isEqualTo(ClusterVersion.SECOND);
+            admin.resumeUpgrade(PATIENCE);
             awaitActive(admin, ClusterVersion.CURRENT);
             for (int i = 0; i < cluster.size(); i++) {
                 iterations += stopServices(cluster.member(i));
@@ -140,12 +155,49 @@ final class UpgradeFromReleaseIT {
             iterations += services.stopAndCheck();
             registers.stopAndCheck("upgrade from " + RELEASE);
         }
-        assertThat(ServicesLoad.totals(cluster.client())).containsOnly(iterations);
-        System.out.println(iterations + " iterations of map, watch, lock and transaction calls, none failed");
+        ServicesLoad.checkTotals(client, iterations);
+        assertLockPassesToItsWaiter(client.store().withTimeout(PATIENCE), held, successor);
+        System.out.println(iterations + " iterations of map, watch, lock, transaction and function calls, none failed");
     }
 
-    private static void startServices(ProcessMember member) {
-        assertThat(member.ask("services start").join()).isEqualTo("started");
+    /** Checks that every load advances, and that the contended lock passes between the versions in both directions. */
+    private static void assertBothVersionsTakeTurns(ProcessCluster cluster, ServicesLoad services, Runnable meanwhile) {
+        LongSupplier toNew =
+                () -> ServicesLoad.handovers(cluster.client(), ClusterVersion.SECOND, ClusterVersion.CURRENT);
+        LongSupplier toOld =
+                () -> ServicesLoad.handovers(cluster.client(), ClusterVersion.CURRENT, ClusterVersion.SECOND);
+        long toNewBefore = toNew.getAsLong();
+        long toOldBefore = toOld.getAsLong();
+        meanwhile.run();
+        awaitProgressEverywhere(cluster, services);
+        await().atMost(PATIENCE).until(() -> toNew.getAsLong() > toNewBefore && toOld.getAsLong() > toOldBefore);
+    }
+
+    private static void awaitProgressEverywhere(ProcessCluster cluster, ServicesLoad services) {
+        List<CompletableFuture<String>> answers = IntStream.range(0, cluster.size())
+                .mapToObj(i -> cluster.member(i).ask("services progress"))
+                .toList();
+        services.awaitProgress();
+        assertThat(answers).map(CompletableFuture::join).containsOnly("progressed");
+    }
+
+    /** The holder and the waiter both asked for the lock while all members ran the release. */
+    private static void assertLockPassesToItsWaiter(KeyValueStore store, Grant held, CompletableFuture<Grant> successor)
+            throws Exception {
+        Bytes key = Bytes.utf8("written-by-the-holder");
+        Batch write = Batch.builder().require(held.fence()).put(key, key).build();
+        assertThat(held.isHeld()).isTrue();
+        assertThat(successor).isNotDone();
+        assertThat(store.execute(write).applied()).isTrue();
+        held.close();
+        try (Grant next = successor.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+            assertThat(next.fence().token()).isGreaterThan(held.fence().token());
+            assertThat(store.execute(write).fenceLost()).isTrue();
+        }
+    }
+
+    private static void startServices(ProcessMember member, int libraryVersion) {
+        assertThat(member.ask("services start").join()).isEqualTo(Integer.toString(libraryVersion));
     }
 
     private static long stopServices(ProcessMember member) {

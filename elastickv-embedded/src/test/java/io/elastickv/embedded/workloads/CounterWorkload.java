@@ -5,6 +5,7 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Functions;
 import io.elastickv.api.OutcomeUnknownException;
 import java.time.Duration;
 import java.util.List;
@@ -19,6 +20,11 @@ import java.util.function.LongSupplier;
  */
 public final class CounterWorkload extends Workload {
     private static final String KEY = "k";
+    private static final Codec<Long> NUMBERS = Codecs.int64();
+    private static final String FUNCTION = "add";
+
+    /** A function that the members lack, so that the callers have to run it. */
+    private static final String CALLERS_FUNCTION = "add-at-the-caller";
 
     private final Set<Long> results = ConcurrentHashMap.newKeySet();
     private final AtomicLong highest = new AtomicLong();
@@ -26,19 +32,28 @@ public final class CounterWorkload extends Workload {
 
     public CounterWorkload(List<ElastickvNode> nodes, long seed) {
         super(nodes, seed);
-        Codec<Long> numbers = Codecs.int64();
-        nodes.forEach(node -> node.functions().register("add", (entry, argument) -> {
-            entry.set(numbers.encode(entry.value().map(numbers::decode).orElse(0L) + 1));
-            return entry.value().orElseThrow();
-        }));
+        for (ElastickvNode node : nodes) {
+            register(node);
+            node.functions().register(CALLERS_FUNCTION, CounterWorkload::add);
+        }
         repeat(
-                6,
+                4,
                 (node, random) ->
                         count(() -> map(node).merge(KEY, 1L, Long::sum).orElseThrow()));
-        repeat(
-                2,
-                (node, random) -> count(() ->
-                        numbers.decode(node.functions().call("add", map(node).storeKey(KEY), Bytes.empty()))));
+        repeat(2, (node, random) -> {
+            String function = random.nextBoolean() ? FUNCTION : CALLERS_FUNCTION;
+            count(() -> NUMBERS.decode(node.functions().call(function, map(node).storeKey(KEY), Bytes.empty())));
+        });
+    }
+
+    /** Registers the function. The members need the function too, so that calls run at the leader. */
+    public static void register(ElastickvNode node) {
+        node.functions().register(FUNCTION, CounterWorkload::add);
+    }
+
+    private static Bytes add(Functions.Entry entry, Bytes argument) {
+        entry.set(NUMBERS.encode(entry.value().map(NUMBERS::decode).orElse(0L) + 1));
+        return entry.value().orElseThrow();
     }
 
     private static DistributedMap<String, Long> map(ElastickvNode node) {

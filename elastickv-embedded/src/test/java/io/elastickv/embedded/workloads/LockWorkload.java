@@ -3,6 +3,8 @@ package io.elastickv.embedded.workloads;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedSemaphore;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeyValueStore;
@@ -11,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Runs lock holders that read a counter and update it with a fenced write. Some holders write after they have lost or
- * released the lock. No counter value may be issued twice.
+ * released the lock. No counter value may be issued twice. Half of the acquisitions are asynchronous.
  */
 public final class LockWorkload extends Workload {
     private final Tenures tenures = new Tenures();
@@ -30,16 +34,30 @@ public final class LockWorkload extends Workload {
     public LockWorkload(List<ElastickvNode> nodes, long seed) {
         super(nodes, seed);
         repeat(4, (node, random) -> {
-            Optional<Grant> granted = node.coordination()
-                    .withLease(Duration.ofSeconds(2))
-                    .mutex("{lock}")
-                    .tryAcquire(Duration.ofSeconds(3));
+            Optional<Grant> granted = random.nextBoolean()
+                    ? mutex(node).tryAcquire(Duration.ofSeconds(3))
+                    : acquireOrCancel(mutex(node), random.nextInt(4) == 0 ? random.nextInt(50) : 3_000);
             try (Grant grant = granted.orElse(null)) {
                 if (grant != null) {
                     count(grant, nodes.get(random.nextInt(nodes.size())).store(), random);
                 }
             }
         });
+    }
+
+    private static DistributedSemaphore mutex(ElastickvNode node) {
+        return node.coordination().withLease(Duration.ofSeconds(2)).mutex("{lock}");
+    }
+
+    /** Acquires asynchronously. After a short wait, the cancellation races with the grant, which must not leak. */
+    private static Optional<Grant> acquireOrCancel(DistributedSemaphore mutex, long waitMillis) {
+        try {
+            return Optional.ofNullable(mutex.acquireAsync()
+                    .completeOnTimeout(null, waitMillis, TimeUnit.MILLISECONDS)
+                    .join());
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof ElastickvException cause ? cause : e;
+        }
     }
 
     private void count(Grant grant, KeyValueStore store, SplittableRandom random) {
@@ -67,7 +85,10 @@ public final class LockWorkload extends Workload {
     }
 
     @Override
-    long check(ElastickvNode node) {
+    long check(ElastickvNode node) throws InterruptedException {
+        Optional<Grant> last = mutex(node).tryAcquire(Duration.ofSeconds(30));
+        expect(last.isPresent(), "the lock stayed held after all holders had closed their grants");
+        last.ifPresent(Grant::close);
         tokensByCount
                 .values()
                 .forEach(tokens -> expect(

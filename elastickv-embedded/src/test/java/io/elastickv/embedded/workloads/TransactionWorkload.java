@@ -5,6 +5,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.history.SerializabilityChecker;
 import io.elastickv.embedded.history.SerializabilityChecker.Txn;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 
 /**
  * Runs transactions on a few keys in different slots, mixed with snapshot reads and plain conditional writes. Every
- * attempt must read a consistent snapshot, even if the attempt later aborts.
+ * attempt of a transaction without declared keys must read a consistent snapshot, even if the attempt later aborts.
  */
 public final class TransactionWorkload extends Workload {
     private static final int KEYS = 12;
@@ -36,7 +37,8 @@ public final class TransactionWorkload extends Workload {
 
     public TransactionWorkload(List<ElastickvNode> nodes, long seed) {
         super(nodes, seed);
-        repeat(4, (node, random) -> transact(node.store(), keys(random, 3), random.nextInt(1, 4)));
+        repeat(2, (node, random) -> transact(node.store(), keys(random, 3), random.nextInt(1, 4)));
+        repeat(2, (node, random) -> transactDeclared(node.store(), keys(random, 3), random));
         repeat(1, (node, random) -> {
             if (random.nextInt(10) == 0) {
                 scan(node, keys(random, KEYS));
@@ -75,27 +77,46 @@ public final class TransactionWorkload extends Workload {
     }
 
     private void transact(KeyValueStore store, List<String> keys, int writes) {
+        // A repeated attempt fetches its keys before its body starts, so only the start of the call bounds its reads.
+        long beganNanos = System.nanoTime();
         AtomicReference<Txn> last = new AtomicReference<>();
         noteWrites(
                 last::get,
                 () -> store.transact(tx -> {
-                    long beganNanos = System.nanoTime();
-                    Map<String, Long> reads =
-                            keys.stream().collect(Collectors.toMap(key -> key, key -> writer(tx.get(Bytes.utf8(key)))));
-                    noteReads(beganNanos, reads);
-                    last.set(new Txn(
-                            numbers.incrementAndGet(),
-                            beganNanos,
-                            SerializabilityChecker.UNKNOWN,
-                            reads,
-                            Set.copyOf(keys.subList(0, writes))));
-                    last.get()
-                            .writes()
-                            .forEach(key -> tx.put(
-                                    Bytes.utf8(key),
-                                    Codecs.int64().encode(last.get().number())));
+                    last.set(attempt(tx, beganNanos, keys, writes));
+                    noteReads(beganNanos, last.get().reads());
                     return true;
                 }));
+    }
+
+    /**
+     * Runs a transaction that declares some or all of its keys. Only the last attempt is recorded, because an attempt
+     * may read the writes of earlier transactions in a shared commit that later fails.
+     */
+    private void transactDeclared(KeyValueStore store, List<String> keys, SplittableRandom random) {
+        List<Bytes> declared = keys.stream()
+                .limit(random.nextInt(1, keys.size() + 1))
+                .map(Bytes::utf8)
+                .toList();
+        int writes = random.nextInt(keys.size() + 1);
+        long beganNanos = System.nanoTime();
+        AtomicReference<Txn> last = new AtomicReference<>();
+        noteWrites(
+                last::get,
+                () -> store.transact(declared, tx -> {
+                    last.set(attempt(tx, beganNanos, keys, writes));
+                    return true;
+                }));
+    }
+
+    /** Reads the keys, and writes a new transaction number to the first {@code writes} keys. */
+    private Txn attempt(Transaction tx, long beganNanos, List<String> keys, int writes) {
+        Map<String, Long> reads =
+                keys.stream().collect(Collectors.toMap(key -> key, key -> writer(tx.get(Bytes.utf8(key)))));
+        long number = numbers.incrementAndGet();
+        List<String> written = keys.subList(0, writes);
+        written.forEach(key -> tx.put(Bytes.utf8(key), Codecs.int64().encode(number)));
+        return new Txn(number, beganNanos, SerializabilityChecker.UNKNOWN, reads, Set.copyOf(written));
     }
 
     private void snapshot(KeyValueStore store, List<String> keys) {
