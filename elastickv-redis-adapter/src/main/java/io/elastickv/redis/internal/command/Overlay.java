@@ -84,9 +84,9 @@ final class Overlay {
         this.adapterMillis = adapterMillis;
     }
 
-    /** Returns the expected reads and the keys whose stored state a command has needed. */
-    Set<Bytes> readKeys() {
-        return readKeys;
+    /** Returns whether reads were expected, or a command has needed the stored state of a key. */
+    boolean needsStoredKeys() {
+        return !readKeys.isEmpty();
     }
 
     /** Returns the total size of the written values. A command that changes part of a value writes all of the value. */

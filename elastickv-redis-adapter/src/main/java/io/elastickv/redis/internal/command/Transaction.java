@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Executes an {@code EXEC} as a transaction of the store. The commands run in order against an {@link Overlay}, and run
  * again if the store repeats the transaction after a conflict.
  *
- * <p>A trial run on the event loop first finds out which keys the commands read. Commands such as {@code SET} and
- * {@code MSET} read nothing. If there are only such commands, their writes are sent directly as one batch.
+ * <p>A trial run on the event loop first finds out whether the commands read stored keys. Commands such as {@code SET}
+ * and {@code MSET} read nothing. If there are only such commands, their writes are sent directly as one batch.
  */
 public final class Transaction implements Handler {
 
@@ -93,19 +93,19 @@ public final class Transaction implements Handler {
         }
         Overlay trial = new Overlay(null, watches.keys(), server.clock().millis());
         Reply reply = run(trial, Multi.MAX_BYTES);
-        if (reply != null && trial.readKeys().isEmpty()) {
+        if (reply != null && !trial.needsStoredKeys()) {
             Batch batch = trial.toBatch();
             return batch.actions().isEmpty()
                     ? CompletableFuture.completedFuture(reply)
                     : store.execute(batch).thenApply(applied -> reply);
         }
-        // A trial run that was too large for the event loop has not seen all reads.
-        List<Bytes> reads = reply == null ? List.of(keys) : List.copyOf(trial.readKeys());
-        return store.transact(reads, transaction -> {
+        // Which keys the commands read can depend on the stored data, so all keys are declared.
+        List<Bytes> declared = List.of(keys);
+        return store.transact(declared, transaction -> {
             if (watches.changed(transaction::metadata)) {
                 return Replies.NULL_ARRAY;
             }
-            Overlay overlay = new Overlay(transaction, reads, server.clock().millis());
+            Overlay overlay = new Overlay(transaction, declared, server.clock().millis());
             Reply result = run(overlay, MAX_WRITTEN_BYTES);
             if (result == null) {
                 throw new CommandException(TOO_LARGE);

@@ -1,0 +1,52 @@
+package io.elastickv.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.LocalCluster;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Runs the recorded commands while cluster version 1 is active, as during an upgrade. In that version, a transaction of
+ * the store can read only the keys that it has declared.
+ */
+@Timeout(180)
+class RedisOnFirstVersionIT extends RedisCommandsContract {
+
+    private static LocalCluster cluster;
+
+    @BeforeAll
+    static void startCluster() {
+        cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(1)
+                .customize((i, builder) -> builder.maxClusterVersion(1))
+                .startAndAwaitReady();
+    }
+
+    @AfterAll
+    static void closeCluster() {
+        cluster.close();
+    }
+
+    @Override
+    ElastickvNode node() {
+        return cluster.node(0);
+    }
+
+    @Test
+    void aTransactionReadsAKeyThatOnlyMattersIfAnotherKeyExists() throws IOException {
+        try (RedisAdapter adapter =
+                        RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();
+                RawClient client = new RawClient(adapter.address())) {
+            client.inline("MSET {first}a 1 {first}b 2");
+            client.inline("MULTI");
+            client.inline("RENAMENX {first}a {first}b");
+            assertThat(client.inline("EXEC")).isEqualTo("*1\r\n:0\r\n");
+        }
+    }
+}
