@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedSemaphore;
 import io.elastickv.api.Grant;
+import io.elastickv.embedded.internal.client.coordination.LockAdmin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,6 +27,9 @@ final class LockWorkload extends Workload {
     private static final int MAX_REQUESTS = 8;
 
     private final List<Lock> locks;
+    /** Whether an operator forces locks open. A holder may then report that it holds a lock that it has lost. */
+    private final boolean forcesLocks;
+
     private final List<ServiceCall> requests = new ArrayList<>();
 
     private record Holder(ClientLayer client, Grant grant) {
@@ -56,6 +60,7 @@ final class LockWorkload extends Workload {
 
     LockWorkload(ServiceRun run, SplittableRandom random) {
         super(run, random);
+        forcesLocks = random.nextInt(5) == 0;
         Lock mutex = new Lock("mutex{a}", 1);
         locks = List.of(mutex, mutex, new Lock(random.nextBoolean() ? "permits{a}" : "permits{b}", 2));
     }
@@ -67,6 +72,10 @@ final class LockWorkload extends Workload {
             return;
         }
         Lock lock = anyOf(locks);
+        if (forcesLocks && random.nextInt(6) == 0 && client.isUpgraded()) {
+            run.call(client, "forced release of " + lock.name)
+                    .async(() -> LockAdmin.forceRelease(client.store, lock.name), released -> {});
+        }
         Coordination coordination = client.coordination.view().withLease(run.plan.lease);
         DistributedSemaphore semaphore =
                 lock.permits == 1 ? coordination.mutex(lock.name) : coordination.semaphore(lock.name, lock.permits);
@@ -104,7 +113,7 @@ final class LockWorkload extends Workload {
     /** A token must exceed the tokens granted before the request. A mutex that is held must have the newest token. */
     private void checkToken(Lock lock, ServiceCall call, Grant grant, long earlierToken) {
         long token = grant.fence().token();
-        long floor = lock.permits == 1 && grant.isHeld() ? lock.newestToken : earlierToken;
+        long floor = lock.permits == 1 && grant.isHeld() && !forcesLocks ? lock.newestToken : earlierToken;
         if (!lock.tokens.add(token) || token <= floor) {
             run.violated("fencing tokens", call + " received token " + token + " after token " + lock.newestToken);
         }
@@ -117,7 +126,7 @@ final class LockWorkload extends Workload {
             run.reached(ServiceSituation.LOCK_TAKEN_FROM_LOST_HOLDER);
         }
         lock.holders.add(holder);
-        if (holder.grant.isHeld() && lock.holders.size() > lock.permits) {
+        if (holder.grant.isHeld() && lock.holders.size() > lock.permits && !forcesLocks) {
             run.violated(EXCLUSION, "these grants of " + lock.name + " are all held: " + lock.holders);
         }
         long mostNanos = random.nextInt(12) == 0 ? run.plan.lease.toNanos() * 3 / 2 : 30 * MILLI;

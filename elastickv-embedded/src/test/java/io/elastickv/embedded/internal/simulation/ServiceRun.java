@@ -164,6 +164,9 @@ final class ServiceRun {
         await(leftovers::ofAnyService);
         await(this::pendingOperation);
         workloads.forEach(Workload::check);
+        if (simulation.oracle.violation != null) {
+            throw simulation.oracle.violation;
+        }
     }
 
     private @Nullable String pendingOperation() {
