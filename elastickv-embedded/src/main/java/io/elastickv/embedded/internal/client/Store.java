@@ -41,13 +41,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store with one timeout and one place where its futures complete: what its two views share, and what maps,
- * watches, locks and transactions stand on. Thread-safe.
+ * The entry point to the router for the client layer. A store combines the router with a timeout and with the executor
+ * that completes futures. The blocking API and the asynchronous API share a store, and maps, watches, locks and
+ * transactions are built on this class. Instances are immutable and thread-safe.
  */
 public final class Store {
     /** The operations that can span slots. A higher layer implements them. */
     public interface AcrossSlots {
-        /** @param keys the declared keys, which may be empty */
+        /**
+         * Runs a transaction and blocks until the transaction has finished.
+         *
+         * @param keys the keys that the caller has declared in advance, which may be empty
+         */
         <T extends @Nullable Object> T transact(Store store, Collection<Bytes> keys, Function<Transaction, T> body);
 
         <T extends @Nullable Object> CompletableFuture<T> transactAsync(
@@ -67,9 +72,11 @@ public final class Store {
     private final AsyncStore async = new AsyncStore(this);
 
     /**
-     * A store on {@code router}.
+     * Creates a store that sends its requests through the given router.
      *
+     * @param router routes requests to the shards
      * @param callbacks completes the futures
+     * @param timeout the time limit of each call
      */
     public Store(Router router, CallbackBatcher callbacks, Duration timeout) {
         this(router, callbacks::add, Timeouts.nanos(timeout), null, new Requests(router, false));
@@ -93,17 +100,20 @@ public final class Store {
         return new Store(router, callbacks, timeoutNanos, operations, requests);
     }
 
-    /** Returns a store whose requests wait for room in the node's admission instead of being refused. */
+    /**
+     * Returns a store whose requests wait for capacity instead of being rejected when the node has too many operations
+     * in flight.
+     */
     public Store patient() {
         return new Store(router, callbacks, timeoutNanos, acrossSlots, new Requests(router, true));
     }
 
-    /** The blocking view. */
+    /** Returns the blocking API of this store. */
     public KeyValueStore blocking() {
         return blocking;
     }
 
-    /** The asynchronous view. */
+    /** Returns the asynchronous API of this store. */
     public AsyncKeyValueStore async() {
         return async;
     }
@@ -130,17 +140,23 @@ public final class Store {
         return router.isActive(version);
     }
 
-    /** When the time of a call is up that begins now. */
+    /** Returns the deadline of a call that starts now, as a value of {@link #nanoTime}. */
     public long deadlineNanos() {
         return nanoTime() + timeoutNanos;
     }
 
-    /** For the next step of a call that has begun before. */
+    /**
+     * Returns a store whose timeout is the time that remains until the given deadline. Use this method for the next
+     * step of a call that is already in progress.
+     */
     public Store until(long deadlineNanos) {
         return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests);
     }
 
-    /** Completes its futures on event loops: for stages that are short and run none of the application's code. */
+    /**
+     * Returns a store that completes its futures directly on the event loops. The dependent stages must be short and
+     * must not run application code.
+     */
     public Store direct() {
         return completingOn(Runnable::run);
     }
@@ -149,7 +165,10 @@ public final class Store {
         return new Store(router, executor, timeoutNanos, acrossSlots, requests);
     }
 
-    /** These slots in order, divided as their owners are, as far as is known: for asking all of those at once. */
+    /**
+     * Splits an inclusive slot range at the known shard boundaries, so that the caller can query the shards in
+     * parallel. The resulting ranges are in slot order.
+     */
     public List<SlotRange> byOwner(int first, int last) {
         RouteTable table = router.table();
         if (first > last) {
@@ -172,7 +191,13 @@ public final class Store {
                         .allMatch(run -> run.owner().leader() != null);
     }
 
-    /** Blocks for what {@code call} begins with the store that it is given; see {@link CallerThread}. */
+    /**
+     * Runs an asynchronous operation and blocks until the operation completes. The function receives a store whose
+     * futures complete on the calling thread (see {@link CallerThread}).
+     *
+     * @param changes whether the operation modifies data, in which case an interrupt makes the outcome unknown
+     * @param call starts the operation
+     */
     public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
         CallerThread.checkMayBlock();
         CallerThread caller = new CallerThread(router.scheduler().newCallerQueue());
@@ -180,14 +205,21 @@ public final class Store {
                 call.apply(new Store(router, caller, timeoutNanos, acrossSlots, new Requests(router, true))), changes);
     }
 
-    /** Only those count against the node's limits that carry data: the others end or keep alive what is under way. */
+    /**
+     * Sends a command to the shard that owns the command's slot. Only the commands that carry data count toward the
+     * node's admission limits. The other commands are always admitted, because they finish or keep alive work that is
+     * already in progress.
+     */
     public CompletableFuture<CommandResult> write(Command.OnSlot command) {
         boolean carriesData =
                 command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.Commit;
         return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
     }
 
-    /** Reserves room in the node's admission for a call of several commands. The result releases the room. */
+    /**
+     * Reserves admission capacity for a call that sends several commands. The future completes with the action that
+     * releases the capacity.
+     */
     public CompletableFuture<Runnable> reserve(int bytes) {
         return future((requests, deadlineNanos, completion) ->
                 requests.whenOpen(deadlineNanos, completion, () -> requests.reserve(bytes, deadlineNanos, completion)));
@@ -214,7 +246,7 @@ public final class Store {
                 slot, new Query.GetMany(keys), consistency, QueryResult.Values.class, values -> values));
     }
 
-    /** Linearizably. */
+    /** Sends a linearizable query to the shard that owns the query's slot. */
     public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
         return future(ShardCalls.since(
                 ClusterVersion.SECOND,
@@ -235,17 +267,20 @@ public final class Store {
     }
 
     /**
-     * Runs {@code task} where futures complete, later; at once when the node {@link #hasEnded}. Returns what cancels
-     * it.
+     * Runs a task after a delay, on the executor that completes this store's futures. If the node {@linkplain #hasEnded
+     * has ended}, there is no delay. Returns an action that cancels the task.
      */
     public Runnable after(long nanos, Runnable task) {
         return router.scheduler().after(nanos, () -> callback(task));
     }
 
-    /** The pause after an attempt that others have spoilt; fails if there is no time for another one. */
+    /**
+     * Returns a future that completes after the pause that should follow a conflict with concurrent writes. The future
+     * fails with an {@link OverloadedException} if too little time remains for another attempt.
+     */
     public CompletableFuture<Boolean> backOff(int attempt, long deadlineNanos) {
         long pauseNanos = router.scheduler().backoffNanos(attempt);
-        // An attempt that is begun at the last moment would end as unknown.
+        // An attempt that starts just before the deadline would time out with an unknown outcome.
         if (deadlineNanos - nanoTime() < pauseNanos + timeoutNanos / 10) {
             return CompletableFuture.failedFuture(new OverloadedException(
                     "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1)
@@ -257,12 +292,12 @@ public final class Store {
         return over;
     }
 
-    /** Whether the node is closed or has failed. */
+    /** Returns whether the node has been closed or has failed. */
     public boolean hasEnded() {
         return router.isShutDown();
     }
 
-    /** Runs it where futures complete. */
+    /** Runs a callback on the executor that completes this store's futures. */
     public void callback(Runnable callback) {
         callbacks.execute(callback);
     }
@@ -271,7 +306,7 @@ public final class Store {
         return Objects.requireNonNull(acrossSlots, "this store was created without transactions");
     }
 
-    /** Starts a call that waits for room if the node has too much under way. */
+    /** Starts a call that waits for capacity if the node has too many operations in flight. */
     <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
         call.start(new Requests(router, true), deadlineNanos(), completion);
     }
