@@ -79,6 +79,26 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     @Test
+    void aLiveCommitThatIsHeldUpInAnotherShardLetsAPutThroughAndIsRetried() {
+        Bytes primary = keyNear(0);
+        Bytes prepared = keyNear(16_000);
+        TransactionId obstacle = prepare(primary, primary);
+        AtomicInteger runs = new AtomicInteger();
+        CompletableFuture<Boolean> slow = transact(client, List.of(primary, prepared), runs);
+        awaitKeepingAlive(obstacle, () -> isLocked(prepared));
+
+        CompletableFuture<?> put = node.store().async().put(prepared, b("plain"));
+        awaitKeepingAlive(obstacle, put::isDone);
+        assertThat(put).isCompleted();
+        assertThat(slow).isNotDone();
+
+        release(obstacle);
+        slow.join();
+        assertThat(runs).hasValue(2);
+        assertThat(node.store().get(prepared).orElseThrow().value()).isEqualTo(b("value"));
+    }
+
+    @Test
     void aCommitIsRegroupedWhenItsShardSplits() {
         Bytes primary = keyNear(0);
         Bytes moved = keyNear(1_000);

@@ -10,6 +10,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.SlotBatch;
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
@@ -33,9 +34,12 @@ import org.junit.jupiter.api.Test;
 /** Tests how requests wait at the leader for the keys of transactions. */
 final class WaitQueuesIT extends ServicesFixture {
 
-    /** A live transaction that has prepared to set a key to 100, and that commits when it is closed. */
+    /**
+     * A transaction that has prepared to set a key to 100, and that commits when it is closed. Heartbeats do not
+     * protect a transaction that blocks others, so the transaction keeps preparing an empty intent in the next slot.
+     */
     private final class Prepared implements AutoCloseable {
-        private final ScheduledExecutorService heartbeats = Executors.newSingleThreadScheduledExecutor();
+        private final ScheduledExecutorService progress = Executors.newSingleThreadScheduledExecutor();
         private final TransactionId id;
         private final int slot;
 
@@ -47,15 +51,20 @@ final class WaitQueuesIT extends ServicesFixture {
                     SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
             assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
                     .isEqualTo(new CommandResult.BatchDone(true, List.of()));
-            TransactionCommand heartbeat = new TransactionCommand.Heartbeat(slot, List.of(id), List.of());
-            var unused = heartbeats.scheduleWithFixedDelay(
-                    () -> NodeInspection.send(node, heartbeat), 0, 200, TimeUnit.MILLISECONDS);
+            var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 200, TimeUnit.MILLISECONDS);
+        }
+
+        private void prepareNextSlot() {
+            TransactionCommand.Part empty =
+                    new TransactionCommand.Part(slot + 1, new Command.AtomicBatch(List.of(), List.of()));
+            NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(empty)));
+            NodeInspection.send(node, new TransactionCommand.FinishSlots(id, List.of(slot + 1), false));
         }
 
         @Override
         public void close() {
             NodeInspection.send(node, new TransactionCommand.FinishSlots(id, List.of(slot), true));
-            heartbeats.shutdown();
+            progress.shutdown();
         }
     }
 

@@ -20,8 +20,10 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
      * @param exclusive the keys that no other attempt may lock
      * @param inOrder whether the attempt holds locks only in shards with lower slots, so that the request can wait for
      *     other key locks without the risk of a deadlock
+     * @param ageMillis the time since the transaction's first attempt began, which determines the place in the queue
      */
-    record Acquire(int slot, TransactionId owner, List<byte[]> shared, List<byte[]> exclusive, boolean inOrder)
+    record Acquire(
+            int slot, TransactionId owner, List<byte[]> shared, List<byte[]> exclusive, boolean inOrder, int ageMillis)
             implements KeyLockQuery {
 
         public Acquire {
@@ -39,11 +41,17 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
             Fields.putKeys(out.putVarint(slot).put(owner), shared);
             Fields.putKeys(out, exclusive);
             out.putBoolean(inOrder);
+            out.putVarint(ageMillis);
         }
 
         static Acquire read(ByteReader in) {
             return new Acquire(
-                    Fields.slot(in), TransactionId.read(in), Fields.keys(in), Fields.keys(in), in.getBoolean());
+                    Fields.slot(in),
+                    TransactionId.read(in),
+                    Fields.keys(in),
+                    Fields.keys(in),
+                    in.getBoolean(),
+                    in.getVarint(Integer.MAX_VALUE));
         }
     }
 

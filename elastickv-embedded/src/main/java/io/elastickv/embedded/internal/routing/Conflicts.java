@@ -64,6 +64,9 @@ final class Conflicts {
     /** The waiting writes and lock requests. */
     final FootprintIndex waiters = new FootprintIndex();
 
+    /** The requests that wait for a stuck transaction. They may wait for long, so no request queues behind them. */
+    final FootprintIndex parked = new FootprintIndex();
+
     /** The waiting queries that hold back new transactions. */
     final FootprintIndex readers = new FootprintIndex();
 

@@ -23,6 +23,7 @@ import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.servicestate.Intents;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.lang.ref.WeakReference;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -133,7 +134,9 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
             reply.answered(new QueryResult.WrongShard(ownership.epoch()));
         } else if (query instanceof KeyLockQuery.Acquire acquire) {
             Kind kind = acquire.inOrder() ? Kind.ORDERED_LOCK : Kind.UNORDERED_LOCK;
-            table.submit(new LockRequest(kind, QueryFootprints.ofLocks(acquire), terms, new Lock(reply)));
+            LockRequest request = new LockRequest(kind, QueryFootprints.ofLocks(acquire), terms, new Lock(reply));
+            request.ageNanos = TimeUnit.MILLISECONDS.toNanos(acquire.ageMillis());
+            table.submit(request);
         } else {
             table.unlock(query.owner());
             reply.answered(new QueryResult.Locked(false, false));
@@ -171,6 +174,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         if (replaced) {
             knownIntents = new WeakReference<>(current);
             current.onRemoved(intent -> table.intentRemoved(intent.id()));
+            current.transactions.findBlockingWith(table::blockingTransactions);
         }
         if (replaced || currentTerm != term) {
             term = currentTerm;

@@ -65,8 +65,14 @@ final class LockRequest {
     @Nullable
     Caller caller;
 
-    /** The position in the arrival order, which also serves as the ticket. */
+    /** How long the request's transaction had been running when the request arrived. */
+    long ageNanos;
+
+    /** The position in the queue, which is derived from the time of arrival minus {@link #ageNanos}. */
     long sequence;
+
+    /** Identifies the request across its attempts. */
+    long ticket = WaitTerms.NO_TICKET;
 
     long arrivalNanos;
     long answerByNanos;

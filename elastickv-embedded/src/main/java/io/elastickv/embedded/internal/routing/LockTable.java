@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.routing.LockRequest.Caller;
 import io.elastickv.embedded.internal.routing.LockRequest.Kind;
 import io.elastickv.embedded.internal.servicestate.Intents;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * conflicting predecessors waits for the last of them, so the waiters of a key form a chain, and an event wakes only
  * the head of the chain.
  *
+ * <p>The queue is in arrival order, except that a lock request counts as having arrived when its transaction began.
+ * Otherwise a transaction would hold its locks in one shard while it waits at the back of the next shard's queue.
+ *
  * <p>The table is not replicated, and only determines when a command is proposed. The state machine still rejects a
  * command that conflicts with an intent, so losing the table costs only time. Must be used on the shard's event loop.
  */
@@ -34,6 +38,9 @@ final class LockTable {
 
     /** How long a request keeps its place between two attempts. */
     static final long PLACE_KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The interval at which a request checks whether the transaction that it waits for is stuck. */
+    private static final long STUCK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** The leader's clocks and its applied state. */
     interface Leader {
@@ -52,6 +59,8 @@ final class LockTable {
     /** All requests by sequence number. */
     private final NavigableMap<Long, LockRequest> requests = new TreeMap<>();
 
+    private final Map<Long, LockRequest> byTicket = new HashMap<>();
+
     /** The requests that need a decision, by sequence number. */
     private final NavigableMap<Long, LockRequest> undecided = new TreeMap<>();
 
@@ -61,7 +70,9 @@ final class LockTable {
     private final Map<TransactionId, Set<LockRequest>> withdrawable = new HashMap<>();
 
     private final NavigableSet<LockRequest> timers = new TreeSet<>(LockTable::byDueTime);
-    private long nextSequence = 1;
+    private final long originNanos;
+    private long lastArrival;
+    private long nextTicket = 1;
     private long bytes;
     private boolean deciding;
 
@@ -69,6 +80,7 @@ final class LockTable {
     LockTable(Leader leader, long maxBytes) {
         this.leader = leader;
         this.maxBytes = maxBytes;
+        this.originNanos = leader.nowNanos();
     }
 
     private static int byDueTime(LockRequest first, LockRequest second) {
@@ -83,9 +95,34 @@ final class LockTable {
 
     /** Returns the number of requests that are waiting, including those that are between two attempts. */
     int waiting() {
-        return (int) requests.values().stream()
-                .filter(request -> request.kind == Kind.READ || request.index == conflicts.waiters)
-                .count();
+        return (int) requests.values().stream().filter(this::isWaiting).count();
+    }
+
+    private boolean isWaiting(LockRequest request) {
+        return request.kind == Kind.READ || request.index == conflicts.waiters || request.index == conflicts.parked;
+    }
+
+    /**
+     * Returns the transactions whose intents conflict with a waiting request. A waiting prepare or commit does not
+     * count, because a slow commit is no reason to abort another slow commit.
+     */
+    Set<TransactionId> blockingTransactions() {
+        Set<TransactionId> blocking = new HashSet<>();
+        long nowMillis = leader.nowMillis();
+        for (LockRequest request : requests.values()) {
+            if (isWaiting(request) && request.kind != Kind.PREPARE && request.kind != Kind.COMMIT) {
+                leader.intents()
+                        .blockers(request.footprint, nowMillis)
+                        .forEach(blocker -> blocking.add(blocker.transaction()));
+            }
+        }
+        // The footprint of a query does not always contain the key that has blocked the query.
+        intentWaiters.forEach((transaction, waiters) -> {
+            if (waiters.stream().anyMatch(waiter -> waiter.kind == Kind.READ)) {
+                blocking.add(transaction);
+            }
+        });
+        return blocking;
     }
 
     boolean hasLocks(TransactionId attempt) {
@@ -112,10 +149,12 @@ final class LockTable {
      * because their intents could otherwise overlap forever.
      */
     void awaitIntent(LockRequest query, Blocker blocker) {
-        if (query.sequence == 0) {
+        if (query.ticket == WaitTerms.NO_TICKET) {
             enter(query);
         }
-        if (query.hasWaited && !query.footprint.isEmpty()) {
+        if (isStuck(blocker.transaction())) {
+            park(query);
+        } else if (query.hasWaited && !query.footprint.isEmpty()) {
             query.moveTo(conflicts.readers);
         }
         if (!hasIntent(blocker)) {
@@ -139,7 +178,7 @@ final class LockTable {
 
     /** Gives up the place that is being kept for a request's next attempt, if there is such a place. */
     void leave(long ticket) {
-        LockRequest request = requests.get(ticket);
+        LockRequest request = byTicket.get(ticket);
         if (request != null && isBetweenAttempts(request)) {
             remove(request);
         }
@@ -164,10 +203,10 @@ final class LockTable {
     /**
      * Drops all requests and locks, and refuses the waiting requests.
      *
-     * @param firstSequence a lower bound for future tickets, which keeps the tickets of different leaders apart
+     * @param firstTicket a lower bound for future tickets, which keeps the tickets of different leaders apart
      */
-    void reset(long firstSequence) {
-        nextSequence = Math.max(nextSequence, firstSequence);
+    void reset(long firstTicket) {
+        nextTicket = Math.max(nextTicket, firstTicket);
         List<LockRequest> dropped = List.copyOf(requests.values());
         dropped.forEach(this::discard);
         intentWaiters.clear();
@@ -202,22 +241,35 @@ final class LockTable {
     private void enter(LockRequest request) {
         long now = leader.nowNanos();
         LockRequest previous =
-                request.terms.ticket() == WaitTerms.NO_TICKET ? null : requests.get(request.terms.ticket());
+                request.terms.ticket() == WaitTerms.NO_TICKET ? null : byTicket.get(request.terms.ticket());
         if (previous != null && isBetweenAttempts(previous)) {
             discard(previous);
+            request.ticket = previous.ticket;
             request.sequence = previous.sequence;
             request.arrivalNanos = previous.arrivalNanos;
             request.hasWaited = true;
         } else {
-            request.sequence = nextSequence++;
+            request.ticket = nextTicket++;
+            request.sequence = newSequence(now, request.ageNanos);
             request.arrivalNanos = now;
         }
         request.answerByNanos = now + TimeUnit.MILLISECONDS.toNanos(request.terms.waitMillis());
         requests.put(request.sequence, request);
+        byTicket.put(request.ticket, request);
+    }
+
+    private long newSequence(long nowNanos, long ageNanos) {
+        long sequence = Math.max(lastArrival + 1, nowNanos - originNanos);
+        lastArrival = sequence;
+        sequence -= ageNanos;
+        while (requests.containsKey(sequence)) {
+            sequence--;
+        }
+        return sequence;
     }
 
     private boolean isBetweenAttempts(LockRequest request) {
-        return request.caller == null && (request.kind == Kind.READ || request.index == conflicts.waiters);
+        return request.caller == null && isWaiting(request);
     }
 
     /**
@@ -261,14 +313,29 @@ final class LockTable {
         Conflicts.Decision decision =
                 conflicts.decide(request, leader.intents(), leader.nowMillis(), leader.nowNanos());
         if (decision instanceof Conflicts.WaitFor wait) {
+            request.moveTo(conflicts.waiters);
             await(request, wait.other().dependents, wait.maxNanos());
-        } else if (decision instanceof Conflicts.WaitForIntent wait) {
+        } else if (decision instanceof Conflicts.WaitForIntent wait && isStuck(wait.transaction())) {
+            park(request);
             await(request, waitersOf(wait.transaction()), Long.MAX_VALUE);
+        } else if (decision instanceof Conflicts.WaitForIntent wait) {
+            request.moveTo(conflicts.waiters);
+            await(request, waitersOf(wait.transaction()), STUCK_CHECK_NANOS);
         } else if (decision instanceof Conflicts.Yield yielded) {
             end(request).yieldTo(yielded.blocker());
         } else {
             proceed(request);
         }
+    }
+
+    private boolean isStuck(TransactionId transaction) {
+        return leader.intents().transactions.isStuck(transaction);
+    }
+
+    /** Lets later requests pass a request whose wait may not end soon. */
+    private void park(LockRequest request) {
+        request.moveTo(conflicts.parked);
+        wake(request.dependents);
     }
 
     private void proceed(LockRequest request) {
@@ -302,9 +369,6 @@ final class LockTable {
             return;
         }
         request.hasWaited = true;
-        if (request.kind != Kind.READ) {
-            request.moveTo(conflicts.waiters);
-        }
         if (request.leavesLocks()) {
             withdrawable
                     .computeIfAbsent(request.owner(), any -> new LinkedHashSet<>())
@@ -318,7 +382,7 @@ final class LockTable {
         } else if (request.terms.willContinue()) {
             request.caller = null;
             setTimer(request, PLACE_KEPT_NANOS);
-            caller.stillWaiting(request.sequence);
+            caller.stillWaiting(request.ticket);
         } else {
             end(request).stillWaiting(WaitTerms.NO_TICKET);
         }
@@ -381,6 +445,7 @@ final class LockTable {
         request.removed = true;
         stopWaiting(request);
         requests.remove(request.sequence);
+        byTicket.remove(request.ticket);
         undecided.remove(request.sequence);
         stopBeingWithdrawable(request);
         conflicts.remove(request);

@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
  * <p>In an overloaded shard, heartbeats can wait in the log for seconds. Before a transaction is aborted, the leader
  * therefore sends a probe through the log. When the probe has been applied, so have all earlier heartbeats, and the
  * duration of the probe indicates how late further heartbeats may be.
+ *
+ * <p>Heartbeats stop protecting a transaction that has kept other requests waiting for too long, for example because
+ * its commit is waiting for an unavailable shard.
  */
 public final class Liveness {
     /** The next step for the leader. After a probe or a resolution, the leader must report the end of that work. */
@@ -39,6 +42,12 @@ public final class Liveness {
     /** After a probe, the leader waits this many times the duration of the probe for a delayed heartbeat. */
     private static final int PROBE_DURATIONS = 4;
 
+    /** The time for which a live transaction may block others. The abort then ends their wait within two seconds. */
+    private static final long MAX_BLOCKING_MILLIS = 1_200;
+
+    /** A transaction that is still present this long after its resolution began is stuck. */
+    private static final long STUCK_AFTER_MILLIS = 450;
+
     private static final long NO_PROBE = -1;
 
     private final boolean committed;
@@ -46,6 +55,10 @@ public final class Liveness {
     private boolean observing;
     private long observedMillis;
     private long checkedNanos;
+    private boolean blocking;
+    private long blockingMillis;
+    private boolean resolving;
+    private long resolvingMillis;
     private boolean probeStarted;
     private long probeStartNanos;
     private volatile long probeNanos = NO_PROBE;
@@ -69,7 +82,16 @@ public final class Liveness {
         return new Liveness(true, committedMillis);
     }
 
+    /** Records another prepare. The transaction is making progress, so it gets more time even if it blocks others. */
+    void preparedAt(long logMillis) {
+        blockingMillis = 0;
+        heardAt(logMillis);
+    }
+
     void heardAt(long logMillis) {
+        if (blockingMillis >= MAX_BLOCKING_MILLIS) {
+            return;
+        }
         heardMillis = Math.max(heardMillis, logMillis);
         observing = false;
         probeStarted = false;
@@ -80,25 +102,40 @@ public final class Liveness {
      *
      * @param nowMillis the leader's wall clock, which may be behind the log time
      * @param nowNanos the leader's monotonic clock
+     * @param blocksOthers whether a request is waiting for the transaction
      * @param mayStart whether the leader can start more work; if not, the result is {@link Action#WAIT}
      */
-    public Action check(long nowMillis, long nowNanos, boolean mayStart) {
+    public Action check(long nowMillis, long nowNanos, boolean blocksOthers, boolean mayStart) {
         long stepMillis = Math.min(MAX_STEP_MILLIS, TimeUnit.NANOSECONDS.toMillis(nowNanos - checkedNanos));
         observedMillis = observing ? observedMillis + stepMillis : 0;
         observing = true;
         checkedNanos = nowNanos;
-        if (working || !mayStart || observedMillis < MIN_OBSERVED_MILLIS) {
+        blockingMillis += blocking && blocksOthers ? stepMillis : 0;
+        blocking = blocksOthers;
+        resolvingMillis += resolving ? stepMillis : 0;
+        if (working || !mayStart) {
             return Action.WAIT;
         }
-        Action action = committed ? Action.RESOLVE : checkUndecided(nowMillis, nowNanos);
+        if (blockingMillis < MAX_BLOCKING_MILLIS && !isSilent(nowMillis)) {
+            return Action.WAIT;
+        }
+        Action action = committed ? Action.RESOLVE : probeOrResolve(nowNanos);
         working = action != Action.WAIT;
+        resolving |= action == Action.RESOLVE;
         return action;
     }
 
-    private Action checkUndecided(long nowMillis, long nowNanos) {
-        if (Math.max(observedMillis, nowMillis - heardMillis) < PROBE_AFTER_MILLIS) {
-            return Action.WAIT;
-        }
+    private boolean isSilent(long nowMillis) {
+        return observedMillis >= MIN_OBSERVED_MILLIS
+                && (committed || Math.max(observedMillis, nowMillis - heardMillis) >= PROBE_AFTER_MILLIS);
+    }
+
+    /** Returns whether the leader has tried in vain to resolve the transaction, whose primary slot may be down. */
+    boolean isStuck() {
+        return resolvingMillis >= STUCK_AFTER_MILLIS;
+    }
+
+    private Action probeOrResolve(long nowNanos) {
         if (!probeStarted || probeNanos == NO_PROBE) {
             probeStarted = true;
             probeStartNanos = nowNanos;

@@ -5,7 +5,9 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * The transactions that have intents in a shard, each with the time of its coordinator's last heartbeat. Heartbeats
@@ -34,11 +36,28 @@ public final class PreparedTransactions {
     }
 
     private final Map<TransactionId, Prepared> byId = new LinkedHashMap<>();
+    private Supplier<Set<TransactionId>> blocking = Set::of;
+
+    /** Sets the source of {@link #blocking}, which is the leader's lock table. */
+    public void findBlockingWith(Supplier<Set<TransactionId>> source) {
+        blocking = source;
+    }
+
+    /** Returns the transactions for which requests are waiting at this replica. */
+    public Set<TransactionId> blocking() {
+        return byId.isEmpty() ? Set.of() : blocking.get();
+    }
+
+    /** Returns whether this replica has tried in vain to resolve the transaction. */
+    public boolean isStuck(TransactionId id) {
+        Prepared prepared = byId.get(id);
+        return prepared != null && prepared.liveness.isStuck();
+    }
 
     void add(Intent intent) {
         Prepared prepared = byId.computeIfAbsent(intent.id(), id -> new Prepared(id, intent.millis()));
         prepared.slots.add(intent.slot());
-        prepared.liveness.heardAt(intent.millis());
+        prepared.liveness.preparedAt(intent.millis());
     }
 
     void remove(Intent intent) {

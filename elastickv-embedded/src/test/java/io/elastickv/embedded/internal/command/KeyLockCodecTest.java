@@ -19,8 +19,8 @@ final class KeyLockCodecTest {
 
     @Test
     void theRequestsAndTheirResultKeepTheirBytes() {
-        assertThat(hex(new KeyLockQuery.Acquire(5, OWNER, List.of(b("a")), List.of(b("b")), true)))
-                .isEqualTo("2805" + OWNER_HEX + "010161" + "010162" + "01");
+        assertThat(hex(new KeyLockQuery.Acquire(5, OWNER, List.of(b("a")), List.of(b("b")), true, 7)))
+                .isEqualTo("2805" + OWNER_HEX + "010161" + "010162" + "01" + "07");
         assertThat(hex(new KeyLockQuery.Release(5, OWNER))).isEqualTo("2905" + OWNER_HEX);
         assertThat(hex(new QueryResult.Locked(true, false))).isEqualTo("280100");
     }

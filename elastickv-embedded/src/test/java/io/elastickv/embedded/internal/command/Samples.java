@@ -199,7 +199,7 @@ final class Samples {
                 rangeQueries().get(1),
                 rangeQueries().get(2),
                 rangeQueries().get(3),
-                new KeyLockQuery.Acquire(5, ID, List.of(b("a")), List.of(b("b")), true),
+                new KeyLockQuery.Acquire(5, ID, List.of(b("a")), List.of(b("b")), true, 7),
                 new KeyLockQuery.Release(5, ID));
     }
 

@@ -53,7 +53,7 @@ final class KeyLockGrantTest {
 
     private CompletableFuture<QueryResult.Locked> lock(int age) {
         return KeyLockCalls.send(
-                store, new KeyLockQuery.Acquire(SLOT, id(age), List.of(), List.of(KEY.toByteArray()), true));
+                store, new KeyLockQuery.Acquire(SLOT, id(age), List.of(), List.of(KEY.toByteArray()), true, 0));
     }
 
     private int waiting() {

@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.routing.LockRequest.Kind;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.servicestate.Intents;
+import io.elastickv.embedded.internal.servicestate.Liveness;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
@@ -201,13 +202,61 @@ final class LockTableTest implements LockTable.Leader {
     }
 
     @Test
-    void aClearThatIsStuckStopsDelayingPutsButStillHoldsBackTransactions() {
+    void aClearThatWaitsForLongStopsDelayingPutsButStillHoldsBackTransactions() {
         applyPrepare(1, "a");
         submit("clear", Kind.WRITE, Footprint.of(new Command.ClearAround(0)));
         advance(1_900);
         put("put", "b");
         lock("lock", 2, "b");
         assertEvents("put");
+    }
+
+    @Test
+    void aClearThatWaitsForAStuckTransactionHoldsBackNothingUntilThatTransactionEnds() {
+        applyPrepare(1, "a");
+        submit("clear", Kind.WRITE, Footprint.of(new Command.ClearAround(0)));
+        lock("lock", 2, "b");
+        Liveness liveness = intents().transactions.all().iterator().next().liveness;
+        for (int pass = 0; pass < 12; pass++) {
+            advance(200);
+            if (liveness.check(0, nowNanos, true, true) == Liveness.Action.PROBE) {
+                liveness.probeEnded(0);
+            }
+        }
+        advance(300);
+        table.unlock(id(2));
+        table.remove(submit("prepare", Kind.PREPARE, keys(id(3), true, "c")));
+        applyPrepare(3, "c");
+        assertEvents("lock", "prepare");
+
+        applyFinish(1);
+        submit("later", Kind.PREPARE, keys(id(4), true, "d"));
+        applyFinish(3);
+        assertEvents("later yields", "clear");
+    }
+
+    @Test
+    void allTransactionsThatConflictWithAWaitingWriteCountAsBlocking() {
+        applyPrepare(5, "a");
+        applyPrepare(6, "b");
+        applyPrepare(7, "c");
+        put("put", "a", "b");
+        submit("older prepare", Kind.PREPARE, keys(id(1), true, "c"));
+        assertThat(table.blockingTransactions()).containsExactlyInAnyOrder(id(5), id(6));
+    }
+
+    @Test
+    void aLockRequestQueuesAsOfTheStartOfItsTransaction() {
+        lock("holder", 1, "a");
+        lock("before", 2, "a");
+        advance(200);
+        lock("after", 4, "a");
+        advance(200);
+        LockRequest late = new LockRequest(Kind.ORDERED_LOCK, keys(id(3), true, "a"), PATIENT, new Recorder("late"));
+        late.ageNanos = TimeUnit.MILLISECONDS.toNanos(300);
+        table.submit(late);
+        Stream.of(1, 2, 3).forEach(age -> table.unlock(id(age)));
+        assertEvents("holder", "before", "late", "after");
     }
 
     @Test

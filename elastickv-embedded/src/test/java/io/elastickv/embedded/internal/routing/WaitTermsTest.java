@@ -119,7 +119,7 @@ final class WaitTermsTest {
     void aTransactionContinuesWithoutKeyLocksIfTheLeaderCannotBeReached() {
         try (ClientFixture node = client()) {
             Told<QueryResult> told = new Told<>();
-            KeyLockQuery query = new KeyLockQuery.Acquire(SLOT, id(2), List.of(), List.of(KEY), true);
+            KeyLockQuery query = new KeyLockQuery.Acquire(SLOT, id(2), List.of(), List.of(KEY), true, 0);
             long now = node.manual.nanos();
             start(
                     node,

@@ -267,6 +267,21 @@ final class CommitProtocolTest {
         assertThat(passes(16)).containsOnlyOnce(RESOLVE).endsWith(RESOLVE);
     }
 
+    @Test
+    void aTransactionThatBlocksOthersIsResolvedWithinTwoSecondsDespiteItsHeartbeats() {
+        prepare(1, write(HIGH));
+        List<Liveness.Action> actions = new ArrayList<>();
+        for (int pass = 0; pass < 7; pass++) {
+            heartbeat();
+            shard.nowMillis += 250;
+            actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, true, true));
+            if (actions.get(pass) == PROBE) {
+                liveness().probeEnded(1_000_000);
+            }
+        }
+        assertThat(actions).containsExactly(WAIT, WAIT, WAIT, WAIT, WAIT, PROBE, RESOLVE);
+    }
+
     private void heartbeat() {
         shard.apply(new TransactionCommand.Heartbeat(0, List.of(id(1)), List.of()));
     }
@@ -276,7 +291,7 @@ final class CommitProtocolTest {
         List<Liveness.Action> actions = new ArrayList<>();
         for (int pass = 0; pass < count; pass++) {
             shard.nowMillis += 250;
-            actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, true));
+            actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, false, true));
         }
         return actions;
     }

@@ -41,6 +41,11 @@ public final class Coordinator {
         return new TransactionId(beganMillis, firstPart, 0, 0);
     }
 
+    /** Returns the time since the first attempt began. The result is bounded, because the wall clock may jump. */
+    int ageMillis() {
+        return (int) Math.max(0, Math.min(Coordinators.COMMIT_WINDOW_MILLIS, node.nowMillis() - beganMillis));
+    }
+
     /** See {@link Coordinators#onClose}. */
     Runnable onClose(Supplier<CompletableFuture<?>> release) {
         return node.onClose(release);

@@ -129,7 +129,8 @@ final class KeyLocks implements AutoCloseable {
                 coordinator.lockOwner(),
                 keysFor(Purpose.READ, locks),
                 keysFor(Purpose.UPDATE, locks),
-                inOrder);
+                inOrder,
+                coordinator.ageMillis());
         return KeyLockCalls.send(store.until(deadlineNanos), request).thenApply(answer -> {
             if (answer.contended()) {
                 contended = true;

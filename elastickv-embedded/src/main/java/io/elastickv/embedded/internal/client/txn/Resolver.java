@@ -13,14 +13,15 @@ import io.elastickv.embedded.internal.servicestate.PreparedTransactions;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Completes the transactions whose coordinators have stopped sending heartbeats. The leader of the primary slot
- * finishes a committed transaction. The leader of a shard with intents aborts an undecided transaction in its primary
- * slot, and then finishes the shard's own intents. Resolving a live transaction is safe and costs that transaction one
- * attempt.
+ * Completes the transactions whose coordinators have stopped sending heartbeats, and those that block other requests
+ * for too long. The leader of the primary slot finishes a committed transaction. The leader of a shard with intents
+ * aborts an undecided transaction in its primary slot, and then finishes the shard's own intents. Resolving a live
+ * transaction is safe and costs that transaction one attempt.
  */
 public final class Resolver {
     /** The interval at which {@link #pass} should be called. */
@@ -47,8 +48,10 @@ public final class Resolver {
         long nowNanos = store.nanoTime();
         List<Task> tasks = new ArrayList<>();
         List<PreparedTransactions.Prepared> suspects = new ArrayList<>();
+        Set<TransactionId> blocking = shard.intents.transactions.blocking();
         for (PreparedTransactions.Prepared prepared : shard.intents.transactions.all()) {
-            Action action = prepared.liveness.check(nowMillis, nowNanos, tasks.size() < MAX_PER_PASS);
+            Action action = prepared.liveness.check(
+                    nowMillis, nowNanos, blocking.contains(prepared.id()), tasks.size() < MAX_PER_PASS);
             if (action == Action.PROBE) {
                 suspects.add(prepared);
             } else if (action == Action.RESOLVE) {
@@ -57,7 +60,8 @@ public final class Resolver {
             }
         }
         for (Decisions.Unfinished unfinished : shard.decisions.unfinished()) {
-            if (unfinished.liveness().check(nowMillis, nowNanos, tasks.size() < MAX_PER_PASS) == Action.RESOLVE) {
+            if (unfinished.liveness().check(nowMillis, nowNanos, false, tasks.size() < MAX_PER_PASS)
+                    == Action.RESOLVE) {
                 tasks.add(new Task(unfinished.liveness(), () -> finish(unfinished.commit())));
             }
         }
