@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
@@ -25,7 +26,14 @@ public final class CallbackBatcher implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackBatcher.class);
     private static final int MAX_PER_TASK = 1024;
 
+    private static final int MAX_RELIEVING_THREADS = 64;
+
+    /** The callbacks that the current thread is working through, if its batcher relieves blocked threads. */
+    private static final ThreadLocal<@Nullable Batch> CURRENT = new ThreadLocal<>();
+
     private final Executor executor;
+    private final boolean relievesBlockedThreads;
+    private final Semaphore relievingThreads = new Semaphore(MAX_RELIEVING_THREADS);
     private final MpscUnboundedAtomicArrayQueue<Runnable> queue = new MpscUnboundedAtomicArrayQueue<>(256);
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Set<Batch> running = ConcurrentHashMap.newKeySet();
@@ -34,7 +42,7 @@ public final class CallbackBatcher implements Runnable {
     private final ThreadLocal<@Nullable Boolean> batching = new ThreadLocal<>();
 
     /** The callbacks that one executor task has taken from the queue. Normally that task runs all of them. */
-    private static final class Batch implements Runnable {
+    private final class Batch implements Runnable {
         private final List<Runnable> callbacks;
         private final AtomicInteger next = new AtomicInteger();
         /** The value of {@code next} at the previous call of {@link #help}. */
@@ -46,6 +54,9 @@ public final class CallbackBatcher implements Runnable {
 
         @Override
         public void run() {
+            if (relievesBlockedThreads) {
+                CURRENT.set(this);
+            }
             for (int i = next.getAndIncrement(); i < callbacks.size(); i = next.getAndIncrement()) {
                 try {
                     callbacks.get(i).run();
@@ -53,12 +64,51 @@ public final class CallbackBatcher implements Runnable {
                     LOG.error("a completion callback threw an exception", e);
                 }
             }
+            if (relievesBlockedThreads) {
+                CURRENT.remove();
+            }
+        }
+
+        void relieve() {
+            if (next.get() >= callbacks.size() || !relievingThreads.tryAcquire()) {
+                return;
+            }
+            try {
+                executor.execute(() -> {
+                    run();
+                    relievingThreads.release();
+                });
+            } catch (RuntimeException | Error e) {
+                relievingThreads.release();
+                LOG.debug("callbacks are queued behind a blocked callback, and the executor has no extra thread", e);
+            }
+        }
+    }
+
+    /**
+     * Announces that the current thread is about to block. If the thread is running a callback of a batcher
+     * {@linkplain #forBlockingCallbacks for blocking callbacks}, another thread takes over the rest of the batch.
+     */
+    public static void beforeBlocking() {
+        Batch batch = CURRENT.get();
+        if (batch != null) {
+            batch.relieve();
         }
     }
 
     /** Creates a batcher. The executor must reject a task only if the executor cannot obtain a thread. */
     public CallbackBatcher(Executor executor) {
+        this(executor, false);
+    }
+
+    private CallbackBatcher(Executor executor, boolean relievesBlockedThreads) {
         this.executor = executor;
+        this.relievesBlockedThreads = relievesBlockedThreads;
+    }
+
+    /** Creates a batcher for callbacks that may call {@link #beforeBlocking}. */
+    public static CallbackBatcher forBlockingCallbacks(Executor executor) {
+        return new CallbackBatcher(executor, true);
     }
 
     /** Queues a callback to run on the executor. */

@@ -3,21 +3,45 @@ package io.elastickv.embedded.internal.client.function;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.client.txn.CallId;
+import io.elastickv.embedded.internal.client.txn.CallResult;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
  * Assigns a {@link CallId} to each function call that this node sends to another node. Calls share a channel only if
  * they have the same first key. Such calls wait for each other anyway, so the channel's record of results adds no
- * conflicts. Thread-safe.
+ * conflicts.
+ *
+ * <p>A result stays stored until the next call on its channel. Large results in many slots would fill the replicas, so
+ * this class also selects the results that must be removed earlier. Thread-safe.
  */
 final class CallChannels {
 
     /** Bounds the number of results in one record. */
     private static final int MAX_CALLS_PER_CHANNEL = 64;
+
+    /** Results of up to this size per channel are not worth a write that removes them. */
+    private static final int SMALL_RESULTS_BYTES = 1 << 10;
+
+    /** The total size of the larger results that idle channels may keep. */
+    static final long MAX_IDLE_BYTES = 8 << 20;
+
+    private record ChannelName(int slot, int number) {}
+
+    /**
+     * The results that an idle channel has left in the cluster.
+     *
+     * @param id names the channel, and marks all calls with these results as ended
+     * @param bytes an upper bound for the size of the results
+     */
+    record StoredResults(int slot, CallId id, long bytes) {}
 
     private static final class Channel {
         final Bytes firstKey;
@@ -26,6 +50,8 @@ final class CallChannels {
 
         /** The oldest call that has not ended, and all later calls. */
         final Deque<Registration> calls = new ArrayDeque<>();
+
+        long storedBytes;
 
         Channel(Bytes firstKey, int slot, int number) {
             this.firstKey = firstKey;
@@ -51,6 +77,11 @@ final class CallChannels {
     private final Map<Integer, BitSet> numbersInUse = new HashMap<>();
     private long lastSequence;
 
+    /** The large results that ended calls have left, the oldest first. */
+    private final Map<ChannelName, StoredResults> idleResults = new LinkedHashMap<>();
+
+    private long idleBytes;
+
     CallChannels(long caller) {
         this.caller = caller;
     }
@@ -72,10 +103,16 @@ final class CallChannels {
         return call;
     }
 
-    /** Must be called once for each call, when the caller has stopped waiting for it. */
-    synchronized void end(Registration call) {
+    /**
+     * Must be called once for each call, when the caller has stopped waiting for it.
+     *
+     * @param storedBytes the size of the call's result if the call has recorded its outcome, and otherwise 0
+     * @return the results that the caller should remove from the cluster
+     */
+    synchronized List<StoredResults> end(Registration call, int storedBytes) {
         Channel channel = call.channel;
         call.ended = true;
+        channel.storedBytes += storedBytes <= CallResult.MAX_STORED_BYTES ? storedBytes : 0;
         while (!channel.calls.isEmpty() && channel.calls.getFirst().ended) {
             channel.calls.removeFirst();
         }
@@ -85,6 +122,30 @@ final class CallChannels {
                 numbers.clear(channel.number);
                 return numbers.isEmpty() ? null : numbers;
             });
+            if (channel.storedBytes > 0) {
+                return replaceIdleResults(channel);
+            }
         }
+        return List.of();
+    }
+
+    private List<StoredResults> replaceIdleResults(Channel channel) {
+        ChannelName name = new ChannelName(channel.slot, channel.number);
+        StoredResults overwritten = idleResults.remove(name);
+        idleBytes -= overwritten == null ? 0 : overwritten.bytes;
+        if (channel.storedBytes > SMALL_RESULTS_BYTES) {
+            long bytes = Math.min(channel.storedBytes, CallResult.MAX_STORED_BYTES_PER_CHANNEL);
+            CallId next = new CallId(caller, channel.number, lastSequence + 1, lastSequence + 1, false);
+            idleResults.put(name, new StoredResults(channel.slot, next, bytes));
+            idleBytes += bytes;
+        }
+        List<StoredResults> excess = new ArrayList<>();
+        for (Iterator<StoredResults> oldest = idleResults.values().iterator(); idleBytes > MAX_IDLE_BYTES; ) {
+            StoredResults results = oldest.next();
+            oldest.remove();
+            idleBytes -= results.bytes;
+            excess.add(results);
+        }
+        return excess;
     }
 }

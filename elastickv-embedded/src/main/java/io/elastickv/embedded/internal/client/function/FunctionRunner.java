@@ -45,8 +45,12 @@ final class FunctionRunner {
         return (request.transactional() ? transactionFunctions : keyFunctions).containsKey(request.name());
     }
 
-    /** Runs a call for which {@link #canRun} is true. The future completes on any thread. */
-    CompletableFuture<FunctionAnswer> run(FunctionRequest request) {
+    /**
+     * Runs a call for which {@link #canRun} is true. The future completes on any thread.
+     *
+     * @param blocking whether a thread of this node waits for the result
+     */
+    CompletableFuture<FunctionAnswer> run(FunctionRequest request, boolean blocking) {
         boolean contended = request.transactional() && executor.isContended(request.keys());
         return executor.callFunction(
                         store.until(store.nanoTime() + request.timeoutNanos()),
@@ -54,8 +58,14 @@ final class FunctionRunner {
                         request.id(),
                         transaction -> apply(request, transaction),
                         request.argument().length(),
-                        threads)
+                        threads,
+                        blocking)
                 .thenApply(result -> FunctionAnswer.of(result, contended));
+    }
+
+    /** Removes stored results in the background. If that fails, the results stay until they expire. */
+    void trim(CallChannels.StoredResults results) {
+        Futures.ignore(executor.trimResults(store, results.slot(), results.id(), threads), "removing stored results");
     }
 
     private Bytes apply(FunctionRequest request, Transaction transaction) {
@@ -67,7 +77,7 @@ final class FunctionRunner {
                             .apply(new KeyEntry(transaction, request.keys().get(0)), request.argument());
             ApiMapping.checkValue(Objects.requireNonNull(result, "the function returned null"));
             return result;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // Functions written in other JVM languages can throw checked exceptions.
             if (request.transactional() && (e instanceof UnavailableException || e instanceof OverloadedException)) {
                 throw e; // A read of the transaction has failed, which is not the function's fault.
             }
@@ -81,7 +91,7 @@ final class FunctionRunner {
         FunctionRequest request = ByteReader.decodeNext("a call", payload, FunctionRequest::read);
         Consumer<FunctionAnswer> reply = answer -> responder.reply(answer.header(), UnsafeBytes.array(answer.body()));
         if (canRun(request)) {
-            Futures.consume(run(request), reply, failure -> reply.accept(FunctionAnswer.of(failure)));
+            Futures.consume(run(request, false), reply, failure -> reply.accept(FunctionAnswer.of(failure)));
         } else {
             reply.accept(FunctionAnswer.of(FunctionAnswer.Outcome.NOT_REGISTERED, ""));
         }

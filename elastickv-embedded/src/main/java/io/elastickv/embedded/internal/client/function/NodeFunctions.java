@@ -66,30 +66,30 @@ public final class NodeFunctions implements Functions {
 
     @Override
     public Bytes call(String name, Bytes key, Bytes argument) {
-        return store.await(true, here -> start(here, name, false, List.of(key), argument));
+        return store.await(true, here -> start(here, newRequest(name, false, List.of(key), argument), true));
     }
 
     @Override
     public CompletableFuture<Bytes> callAsync(String name, Bytes key, Bytes argument) {
-        return onCallbackThread(() -> start(store.direct(), name, false, List.of(key), argument));
+        return onCallbackThread(() -> start(store.direct(), newRequest(name, false, List.of(key), argument), false));
     }
 
     @Override
     public Bytes transact(String name, List<Bytes> keys, Bytes argument) {
-        return store.await(true, here -> start(here, name, true, List.copyOf(keys), argument));
+        return store.await(true, here -> start(here, newRequest(name, true, List.copyOf(keys), argument), true));
     }
 
     @Override
     public CompletableFuture<Bytes> transactAsync(String name, List<Bytes> keys, Bytes argument) {
-        return onCallbackThread(() -> start(store.direct(), name, true, List.copyOf(keys), argument));
+        return onCallbackThread(
+                () -> start(store.direct(), newRequest(name, true, List.copyOf(keys), argument), false));
     }
 
     private CompletableFuture<Bytes> onCallbackThread(Supplier<CompletableFuture<Bytes>> call) {
         return Futures.guarded(call).whenCompleteAsync((answer, failure) -> {}, store::callback);
     }
 
-    private CompletableFuture<Bytes> start(
-            Store caller, String name, boolean transactional, List<Bytes> keys, Bytes argument) {
+    private static FunctionRequest newRequest(String name, boolean transactional, List<Bytes> keys, Bytes argument) {
         ApiMapping.checkName(name);
         ApiMapping.checkValue(argument);
         if (keys.isEmpty()) {
@@ -101,16 +101,20 @@ public final class NodeFunctions implements Functions {
             throw ApiMapping.invalid("the keys and the argument of function " + name + " have " + bytes
                     + " bytes, which is too large; pass fewer keys or a smaller argument");
         }
-        FunctionRequest request = new FunctionRequest(name, transactional, keys, argument, 0, null);
-        long deadlineNanos = caller.deadlineNanos();
-        // A read waits until the cluster has formed and the shard has a leader.
-        return context.routes().leaderOf(KeySlot.of(keys.get(0))) != null
-                ? route(request, deadlineNanos)
-                : caller.async().metadata(keys.get(0)).thenCompose(served -> route(request, deadlineNanos));
+        return new FunctionRequest(name, transactional, keys, argument, 0, null);
     }
 
-    private CompletableFuture<Bytes> route(FunctionRequest request, long deadlineNanos) {
-        RoutedCall call = new RoutedCall(context, request, deadlineNanos);
+    private CompletableFuture<Bytes> start(Store caller, FunctionRequest request, boolean blocking) {
+        Bytes firstKey = request.keys().get(0);
+        long deadlineNanos = caller.deadlineNanos();
+        // A read waits until the cluster has formed and the shard has a leader.
+        return context.routes().leaderOf(KeySlot.of(firstKey)) != null
+                ? route(request, deadlineNanos, blocking)
+                : caller.async().metadata(firstKey).thenCompose(served -> route(request, deadlineNanos, blocking));
+    }
+
+    private CompletableFuture<Bytes> route(FunctionRequest request, long deadlineNanos, boolean blocking) {
+        RoutedCall call = new RoutedCall(context, request, deadlineNanos, blocking);
         call.route(null);
         return call.result;
     }

@@ -45,6 +45,7 @@ final class RoutedCall {
     private final Context node;
     private final Store store;
     private final FunctionRequest request;
+    private final boolean blocking;
     private final int slot;
     private final long beganNanos;
     private final long deadlineNanos;
@@ -56,12 +57,17 @@ final class RoutedCall {
     /** Whether an earlier copy was left without a definite answer, and may therefore still take effect. */
     private volatile boolean inDoubt;
 
+    /** Whether the result is stored in the cluster. */
+    private volatile boolean recorded;
+
     private volatile Runnable cancelTimer = () -> {};
 
-    RoutedCall(Context node, FunctionRequest request, long deadlineNanos) {
+    /** @param blocking whether a thread waits for the result */
+    RoutedCall(Context node, FunctionRequest request, long deadlineNanos, boolean blocking) {
         this.node = node;
         this.store = node.store;
         this.request = request;
+        this.blocking = blocking;
         this.slot = node.routes.slotFor(request);
         this.beganNanos = store.nanoTime();
         this.deadlineNanos = deadlineNanos;
@@ -97,12 +103,16 @@ final class RoutedCall {
             CallChannels.Registration registration =
                     node.channels.begin(request.keys().get(0));
             Futures.consume(
-                    result, value -> node.channels.end(registration), failure -> node.channels.end(registration));
+                    result, value -> end(registration, recorded ? value.length() : 0), failure -> end(registration, 0));
             current = registration.id;
             id = current;
         }
         CallId sent = current != null && inDoubt ? current.asRepeated() : current;
         return request.copy(deadlineNanos - store.nanoTime(), withId ? sent : null);
+    }
+
+    private void end(CallChannels.Registration registration, int storedBytes) {
+        node.channels.end(registration, storedBytes).forEach(node.runner::trim);
     }
 
     private void runHere() {
@@ -112,7 +122,7 @@ final class RoutedCall {
             return;
         }
         // Client sessions already make a local commit take effect only once, so a first copy needs no ID.
-        Futures.consume(node.runner.run(nextCopy(inDoubt)), this::finish, this::fail);
+        Futures.consume(node.runner.run(nextCopy(inDoubt), blocking), this::finish, this::fail);
     }
 
     private void send(String target) {
@@ -204,6 +214,7 @@ final class RoutedCall {
             node.routes.noteContention(request.name());
         }
         if (answer.outcome() == FunctionAnswer.Outcome.DONE) {
+            recorded = answer.recorded();
             result.complete(answer.body());
         } else if (answer.recorded()) {
             result.completeExceptionally(answer.toException(request.name()));

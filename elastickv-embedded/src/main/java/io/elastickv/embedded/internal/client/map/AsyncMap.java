@@ -47,11 +47,16 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private final AsyncKeyValueStore raw;
     private final CallExecutor queues;
     private final Executor functions;
+    private final boolean blocking;
 
-    /** @param functions runs the functions of computations that had to wait in the queue of their key */
-    AsyncMap(StoreMap<K, V> map, Store store, CallExecutor queues, Executor functions) {
+    /**
+     * @param functions runs the functions of computations that had to wait in the queue of their key
+     * @param blocking whether this instance implements a call of the blocking view
+     */
+    AsyncMap(StoreMap<K, V> map, Store store, CallExecutor queues, Executor functions, boolean blocking) {
         this.queues = queues;
         this.functions = functions;
+        this.blocking = blocking;
         this.map = map;
         this.format = map.format();
         this.store = store;
@@ -255,7 +260,8 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
                     store.until(deadlineNanos),
                     List.of(at),
                     transaction -> apply(new KeyEntry(transaction, at), function),
-                    functions);
+                    functions,
+                    blocking);
             Futures.consume(result, done -> {}, cancelled -> queued.cancel(false));
             return queued.whenCompleteAsync((done, failure) -> {}, store::callback);
         };

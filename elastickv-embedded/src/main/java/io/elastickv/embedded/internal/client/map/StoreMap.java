@@ -120,7 +120,7 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     private <T> T await(boolean changes, Function<AsyncMap<K, V>, CompletableFuture<T>> call) {
         return store.await(
-                changes, here -> call.apply(new AsyncMap<>(this, here, services.computations(), here::callback)));
+                changes, here -> call.apply(new AsyncMap<>(this, here, services.computations(), here::callback, true)));
     }
 
     @Override
@@ -130,7 +130,7 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     @Override
     public AsyncDistributedMap<K, V> async() {
-        return new AsyncMap<>(this, store, services.computations(), services.functions());
+        return new AsyncMap<>(this, store, services.computations(), services.functions(), false);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -161,10 +162,14 @@ final class Attempt implements AutoCloseable {
         }
     }
 
+    /**
+     * Blocks until keys have been added to the draft's reads. The answers are processed on the calling thread, so after
+     * an interrupt no late answer changes the draft while another body is using it.
+     */
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
+        CallbackBatcher.beforeBlocking();
         return (locks == null || store.await(false, here -> lock(keys, key -> false)))
-                && store.until(callDeadlineNanos)
-                        .await(false, here -> draft.reads.read(here.direct(), keys, maxValueBytes));
+                && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here, keys, maxValueBytes));
     }
 
     /**
@@ -178,9 +183,10 @@ final class Attempt implements AutoCloseable {
         if (draft.reads.tryReadRangeLocally(store, keys, reverse, needed, wallMillis())) {
             return;
         }
-        Store inTime = store.until(callDeadlineNanos);
+        CallbackBatcher.beforeBlocking();
         conflicted = (isLocking() && !lockRange(keys))
-                || !inTime.await(false, here -> draft.reads.readRange(here.direct(), keys, reverse, needed));
+                || !store.until(callDeadlineNanos)
+                        .await(false, here -> draft.reads.readRange(here, keys, reverse, needed));
         checkNotConflicted();
     }
 
@@ -199,6 +205,11 @@ final class Attempt implements AutoCloseable {
             rangeLocks = new RangeLocks(coordinator);
         }
         return closed ? CompletableFuture.completedFuture(false) : rangeLocks.lock(keys);
+    }
+
+    /** Returns whether a commit is certain to validate whatever further bodies read. */
+    boolean validatesAllReads() {
+        return unconfirmed || draft.hasWrites();
     }
 
     /** Returns whether the results of the bodies are final only after {@link #commit}. */

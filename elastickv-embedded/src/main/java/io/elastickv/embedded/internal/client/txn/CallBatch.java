@@ -146,9 +146,14 @@ final class CallBatch {
                         && store.nanoTime() - runningUntilNanos < 0);
     }
 
-    /** A call that arrived later can join if its keys have been fetched and the batch has about as much time. */
+    /**
+     * A call that arrived later can join if its keys have been fetched and the batch has about as much time. The
+     * fetched values may be older than such a call, so the call can join only a batch whose commit validates them.
+     */
     private boolean isPreparedFor(QueuedCall<?> call) {
-        return call.deadlineNanos - deadlineNanos <= call.timeoutNanos / 10 && declaredKeys.containsAll(call.keys);
+        return (call.arrival <= expected.get(expected.size() - 1).arrival || attempt.validatesAllReads())
+                && call.deadlineNanos - deadlineNanos <= call.timeoutNanos / 10
+                && declaredKeys.containsAll(call.keys);
     }
 
     /** Runs a body, and returns false if the batch was abandoned meanwhile. */
@@ -177,7 +182,10 @@ final class CallBatch {
         } else if (!calls.stream().allMatch(QueuedCall::beginCommit)) {
             retry(history, 0);
         } else {
-            Futures.consume(attempt.commit(), applied -> concludeCommit(applied), failure -> fail(calls, failure));
+            Futures.consume(
+                    executor.commit(attempt, calls),
+                    applied -> concludeCommit(applied),
+                    failure -> fail(calls, failure));
         }
     }
 
@@ -248,6 +256,7 @@ final class CallBatch {
         } else {
             affected.forEach(call -> call.fail(failure));
         }
-        retry(history, 0);
+        // The keys that earlier bodies have used may be the cause of the failure, and later calls may not need them.
+        retry(history.withoutKeys(), 0);
     }
 }

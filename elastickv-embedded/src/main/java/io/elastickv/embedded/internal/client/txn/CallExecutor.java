@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
@@ -52,6 +54,9 @@ public final class CallExecutor {
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
+    /** The size of the writes that are being committed, or are waiting for room in the node's admission. */
+    private final AtomicLong committingBytes = new AtomicLong();
+
     // Guarded by this.
     private final Map<Bytes, KeyUse> keysInUse = new HashMap<>();
     private long arrivals;
@@ -76,12 +81,14 @@ public final class CallExecutor {
      *
      * @param caller supplies the timeout
      * @param threads runs the body
+     * @param blocking whether a thread waits for the result, in which case the call is not refused on a busy node
      * @return a future that completes on any thread, including an event loop. The caller must cancel the future if
      *     {@code threads} stops running tasks.
      */
     public <T extends @Nullable Object> CompletableFuture<T> call(
-            Store caller, List<Bytes> keys, Function<Transaction, T> body, Executor threads) {
-        return submitWithTimer(new QueuedCall<>(QueuedCall.Kind.SHARED, keys, body::apply, threads, caller), 0);
+            Store caller, List<Bytes> keys, Function<Transaction, T> body, Executor threads, boolean blocking) {
+        return submitWithTimer(
+                new QueuedCall<>(QueuedCall.Kind.SHARED, keys, body::apply, threads, caller, blocking), 0);
     }
 
     /**
@@ -96,7 +103,8 @@ public final class CallExecutor {
             @Nullable CallId id,
             Function<Transaction, Bytes> body,
             int argumentBytes,
-            Executor threads) {
+            Executor threads,
+            boolean blocking) {
         List<Bytes> declared = keys;
         Function<DraftTransaction, CallResult> run =
                 transaction -> new CallResult(CallResult.Status.RETURNED, body.apply(transaction), false);
@@ -106,15 +114,25 @@ public final class CallExecutor {
             run = transaction -> record.runOnce(transaction, body);
         }
         return submitWithTimer(
-                new QueuedCall<>(QueuedCall.Kind.SHARED_AT_LEADER, declared, run, threads, caller), argumentBytes);
+                new QueuedCall<>(QueuedCall.Kind.SHARED_AT_LEADER, declared, run, threads, caller, blocking),
+                argumentBytes);
+    }
+
+    /**
+     * Removes the stored results of a channel's calls that have ended according to {@link CallId#endedBelow}.
+     *
+     * @return a future that completes on any thread, with whether there were such results
+     */
+    public CompletableFuture<Boolean> trimResults(Store caller, int slot, CallId id, Executor threads) {
+        ResultRecord record = new ResultRecord(id, slot);
+        return submitWithTimer(
+                new QueuedCall<>(QueuedCall.Kind.SHARED, List.of(record.key), record::trim, threads, caller, false), 0);
     }
 
     /** Queues a call that fails at its deadline even if its body is still running. */
     <T extends @Nullable Object> CompletableFuture<T> submitWithTimer(QueuedCall<T> call, int argumentBytes) {
-        if (pendingBytes.get() > MemoryLimits.HERE.forwardedBytes()) {
-            return CompletableFuture.failedFuture(new OverloadedException(
-                    "too many function calls and transactions are waiting on this node; retry later",
-                    Duration.ofMillis(10)));
+        if (!call.blocking && pendingBytes.get() > MemoryLimits.HERE.forwardedBytes()) {
+            return CompletableFuture.failedFuture(tooManyCalls());
         }
         long bytes = (long) CALL_OVERHEAD_BYTES
                 + argumentBytes
@@ -133,6 +151,26 @@ public final class CallExecutor {
         });
     }
 
+    private static OverloadedException tooManyCalls() {
+        return new OverloadedException(
+                "too many function calls and transactions are waiting on this node; retry later",
+                Duration.ofMillis(10));
+    }
+
+    /**
+     * Commits the attempt of some calls. A commit waits for room in the node's admission. The waiting writes of
+     * asynchronous calls could fill the heap, so beyond a limit those calls are refused like other asynchronous writes.
+     */
+    CompletableFuture<Boolean> commit(Attempt attempt, List<QueuedCall<?>> calls) {
+        long bytes = attempt.draft.bytes();
+        if (committingBytes.get() > MemoryLimits.HERE.pendingBytes()
+                && calls.stream().noneMatch(call -> call.blocking)) {
+            return CompletableFuture.failedFuture(tooManyCalls());
+        }
+        committingBytes.addAndGet(bytes);
+        return attempt.commit().whenComplete((applied, failure) -> committingBytes.addAndGet(-bytes));
+    }
+
     /** @param onEnd runs when the call has been answered or cancelled */
     <T extends @Nullable Object> CompletableFuture<T> submit(QueuedCall<T> call, Runnable onEnd) {
         CallQueue queue;
@@ -146,6 +184,8 @@ public final class CallExecutor {
             onEnd.run();
             remove(call, queue);
             CallBatch batch = call.batch;
+            // A body that never returns keeps its batch's calls in memory, and must not keep later batches as well.
+            call.batch = null;
             if (batch != null) {
                 batch.callEnded(call);
             }
@@ -232,8 +272,12 @@ public final class CallExecutor {
         return first;
     }
 
-    private static OverloadedException tooLate(QueuedCall<?> call, int conflicts) {
-        String reason = call.kind.isShared() && conflicts == 0
+    private static ElastickvException tooLate(QueuedCall<?> call, int conflicts) {
+        if (!call.kind.isShared() && conflicts == 0) {
+            return new UnavailableException(
+                    "the operation timed out before it could start; use withTimeout to allow more time");
+        }
+        String reason = conflicts == 0
                 ? "the function did not run in time because other functions were queued for the same key"
                 : "the operation conflicted with concurrent writes to its keys in all " + conflicts + " attempts";
         return new OverloadedException(reason + "; retry later", Duration.ofMillis(50));

@@ -10,6 +10,12 @@ import io.elastickv.api.Bytes;
  */
 public record CallResult(Status status, Bytes value, boolean recorded) {
 
+    /** The size of the largest value that is stored for a repeated call. */
+    public static final int MAX_STORED_BYTES = 16 << 10;
+
+    /** The total size of the values that are stored for the calls of one channel. */
+    public static final int MAX_STORED_BYTES_PER_CHANNEL = 64 << 10;
+
     /** The ways in which a call can end. The order of the constants is part of the stored format. */
     public enum Status {
         RETURNED,

@@ -50,6 +50,10 @@ record ConflictHistory(
         return new ConflictHistory(id, beganMillis, conflicts + 1, mustLock || contended, read, written);
     }
 
+    ConflictHistory withoutKeys() {
+        return new ConflictHistory(id, beganMillis, conflicts, mustLock, Set.of(), Set.of());
+    }
+
     boolean isOnlyRead(Bytes key) {
         return readKeys.contains(key) && !writtenKeys.contains(key);
     }

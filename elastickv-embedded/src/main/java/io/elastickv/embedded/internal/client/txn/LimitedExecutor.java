@@ -1,18 +1,41 @@
 package io.elastickv.embedded.internal.client.txn;
 
-import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Runs at most a given number of tasks at a time on another executor, in the order of their arrival. Thread-safe. */
-final class LimitedExecutor implements Executor {
+final class LimitedExecutor {
+
+    /** Submits the tasks of one call. At most one task of a client may be waiting at a time. */
+    final class Client implements Executor {
+
+        @Override
+        public void execute(Runnable task) {
+            synchronized (LimitedExecutor.this) {
+                if (running == limit) {
+                    waiting.put(this, task);
+                    return;
+                }
+                running++;
+            }
+            start(task);
+        }
+
+        /** Releases the memory of a task that is no longer needed. The running tasks might never end. */
+        void discardWaitingTask() {
+            synchronized (LimitedExecutor.this) {
+                waiting.remove(this);
+            }
+        }
+    }
 
     private final Executor threads;
     private final int limit;
 
     // Guarded by this.
-    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private final Map<Client, Runnable> waiting = new LinkedHashMap<>();
     private int running;
 
     LimitedExecutor(Executor threads, int limit) {
@@ -20,36 +43,35 @@ final class LimitedExecutor implements Executor {
         this.limit = limit;
     }
 
-    @Override
-    public void execute(Runnable task) {
-        synchronized (this) {
-            if (running == limit) {
-                waiting.add(task);
-                return;
-            }
-            running++;
-        }
-        start(task);
+    Client newClient() {
+        return new Client();
     }
 
     private void start(Runnable task) {
-        threads.execute(() -> {
-            try {
-                task.run();
-            } finally {
-                Runnable next = nextOrRelease();
-                if (next != null) {
-                    start(next);
+        try {
+            threads.execute(() -> {
+                try {
+                    task.run();
+                } finally {
+                    Runnable next = nextOrRelease();
+                    if (next != null) {
+                        start(next);
+                    }
                 }
+            });
+        } catch (RuntimeException | Error noThread) {
+            synchronized (this) {
+                running--;
             }
-        });
+            throw noThread;
+        }
     }
 
     private synchronized @Nullable Runnable nextOrRelease() {
-        Runnable next = waiting.poll();
-        if (next == null) {
+        if (waiting.isEmpty()) {
             running--;
+            return null;
         }
-        return next;
+        return waiting.remove(waiting.keySet().iterator().next());
     }
 }

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Fence;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
@@ -43,6 +44,9 @@ final class QueuedCall<T extends @Nullable Object> {
     final long deadlineNanos;
     final long timeoutNanos;
 
+    /** Whether a thread waits for the answer. The threads limit the number of such calls, so they are never refused. */
+    final boolean blocking;
+
     /** The position in the order of arrival. Guarded by the lock of the {@link CallExecutor}. */
     long arrival;
 
@@ -50,21 +54,31 @@ final class QueuedCall<T extends @Nullable Object> {
     volatile @Nullable CallBatch batch;
 
     private final Function<DraftTransaction, T> body;
-    private volatile @Nullable Run lastRun;
+    private volatile @Nullable Run<T> lastRun;
 
     // Guarded by this.
     private boolean committing;
     private boolean expired;
 
-    /** @param outcome passes the result of the run to the caller */
-    private record Run(DraftTransaction transaction, Runnable outcome) {}
+    /** The outcome of the run that has taken effect, or null if there is none yet. */
+    private volatile @Nullable CompletableFuture<T> confirmed;
+
+    /** @param outcome the result or the exception of the body */
+    private record Run<T extends @Nullable Object>(DraftTransaction transaction, CompletableFuture<T> outcome) {}
 
     /** @param executor runs the body */
-    QueuedCall(Kind kind, List<Bytes> keys, Function<DraftTransaction, T> body, Executor executor, Store store) {
+    QueuedCall(
+            Kind kind,
+            List<Bytes> keys,
+            Function<DraftTransaction, T> body,
+            Executor executor,
+            Store store,
+            boolean blocking) {
         this.kind = kind;
         this.keys = keys;
         this.body = body;
         this.executor = executor;
+        this.blocking = blocking;
         this.deadlineNanos = store.deadlineNanos();
         this.timeoutNanos = store.timeout().toNanos();
     }
@@ -78,22 +92,32 @@ final class QueuedCall<T extends @Nullable Object> {
     void run(Attempt attempt) {
         DraftTransaction transaction =
                 new DraftTransaction(attempt, new CallSize(kind.isShared() ? keys : List.of()), deadlineNanos);
-        Runnable outcome;
+        CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
-            T result = body.apply(transaction);
-            outcome = () -> answer.complete(result);
+            outcome.complete(body.apply(transaction));
         } catch (Throwable thrown) { // Bodies written in other JVM languages can throw checked exceptions.
             transaction.discardWrites();
-            outcome = () -> fail(thrown);
+            outcome.completeExceptionally(thrown);
         }
         transaction.end();
-        lastRun = new Run(transaction, outcome);
+        lastRun = new Run<>(transaction, outcome);
     }
 
     /** Answers with the outcome of the last run, whose reads were valid and whose writes are committed. */
     void confirm(Store store) {
-        Run run = Objects.requireNonNull(lastRun);
-        Futures.consume(run.transaction.awaitEviction(store), done -> run.outcome.run(), failure -> run.outcome.run());
+        Run<T> run = Objects.requireNonNull(lastRun);
+        confirmed = run.outcome;
+        Runnable deliver = () -> Futures.consume(run.outcome, answer::complete, this::fail);
+        Futures.consume(run.transaction.awaitEviction(store), done -> deliver.run(), failure -> deliver.run());
+    }
+
+    /** Returns what is known about a call that was cancelled because its caller's thread was interrupted. */
+    synchronized CompletableFuture<T> outcomeAfterInterrupt() {
+        CompletableFuture<T> outcome = confirmed;
+        return outcome != null
+                ? outcome
+                : CompletableFuture.failedFuture(
+                        unfinished(committing, "the thread was interrupted while it waited for the result"));
     }
 
     /** Returns the fences that the last run has required. */
@@ -107,20 +131,27 @@ final class QueuedCall<T extends @Nullable Object> {
 
     /** Returns false if the call must not be committed because the caller has stopped waiting. */
     synchronized boolean beginCommit() {
-        committing = !expired && !answer.isDone();
-        return committing;
+        boolean wanted = !expired && !answer.isDone();
+        committing |= wanted;
+        return wanted;
     }
 
+    /**
+     * Notes that the call will run again. A call that has ended keeps its state, because its commit may be in doubt.
+     */
     synchronized void commitRefused() {
-        committing = false;
+        committing &= answer.isDone();
     }
 
     /** Fails the call, with an exception that says whether the call may have taken effect. */
     void expire(String reason) {
-        fail(
-                markExpired()
-                        ? new OutcomeUnknownException("the call's changes may or may not have been written: " + reason)
-                        : new UnavailableException("the call had no effect: " + reason));
+        fail(unfinished(markExpired(), reason));
+    }
+
+    private static ElastickvException unfinished(boolean mayHaveCommitted, String reason) {
+        return mayHaveCommitted
+                ? new OutcomeUnknownException("the call's changes may or may not have been written: " + reason)
+                : new UnavailableException("the call had no effect: " + reason);
     }
 
     private synchronized boolean markExpired() {

@@ -27,8 +27,6 @@ import java.util.function.Function;
 final class ResultRecord {
 
     private static final int FORMAT = 1;
-    private static final int MAX_RESULT_BYTES = 16 << 10;
-    private static final int MAX_TOTAL_BYTES = 64 << 10;
     private static final List<CallResult.Status> STATUSES = List.of(CallResult.Status.values());
     private static final CallResult FORGOTTEN = new CallResult(CallResult.Status.FORGOTTEN, Bytes.empty(), true);
     private static final ExpiryChange LIFETIME = new ExpiryChange.After(5 * CallId.REPEAT_WINDOW.toMillis());
@@ -41,7 +39,10 @@ final class ResultRecord {
             for (int count = in.getCount(3); count > 0; count--) {
                 contents.results.put(
                         in.getVarint(),
-                        new CallResult(in.getOneOf(STATUSES), UnsafeBytes.wrap(in.getBytes(MAX_RESULT_BYTES)), true));
+                        new CallResult(
+                                in.getOneOf(STATUSES),
+                                UnsafeBytes.wrap(in.getBytes(CallResult.MAX_STORED_BYTES)),
+                                true));
             }
             return contents;
         }
@@ -66,10 +67,7 @@ final class ResultRecord {
 
     /** Returns the stored result of the call if there is one. Otherwise runs the body and stores its result. */
     CallResult runOnce(DraftTransaction transaction, Function<Transaction, Bytes> body) {
-        Bytes stored = transaction.value(key);
-        Contents before = stored == null
-                ? new Contents(0, Map.of())
-                : SystemEntries.decode(UnsafeBytes.array(stored), Contents::read);
+        Contents before = read(transaction);
         CallResult known = id.sequence() < before.endedBelow ? FORGOTTEN : before.results.get(id.sequence());
         if (known != null) {
             return known;
@@ -79,12 +77,33 @@ final class ResultRecord {
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }
-        Contents after = with(before, result);
+        write(transaction, with(withoutEndedCalls(before), result));
+        return result;
+    }
+
+    /** Removes the results of the calls that have ended. The entry still keeps late copies of them from running. */
+    boolean trim(DraftTransaction transaction) {
+        Contents before = read(transaction);
+        Contents after = withoutEndedCalls(before);
+        boolean smaller = after.results.size() < before.results.size();
+        if (smaller) {
+            write(transaction, after);
+        }
+        return smaller;
+    }
+
+    private Contents read(DraftTransaction transaction) {
+        Bytes stored = transaction.value(key);
+        return stored == null
+                ? new Contents(0, Map.of())
+                : SystemEntries.decode(UnsafeBytes.array(stored), Contents::read);
+    }
+
+    private void write(DraftTransaction transaction, Contents contents) {
         transaction.putSystemEntry(
                 key,
-                UnsafeBytes.wrap(ByteWriter.encode(out -> out.putByte(FORMAT).put(after))),
+                UnsafeBytes.wrap(ByteWriter.encode(out -> out.putByte(FORMAT).put(contents))),
                 LIFETIME);
-        return result;
     }
 
     private static CallResult run(DraftTransaction transaction, Function<Transaction, Bytes> body) {
@@ -96,19 +115,24 @@ final class ResultRecord {
         }
     }
 
-    private Contents with(Contents before, CallResult result) {
+    private Contents withoutEndedCalls(Contents before) {
         long endedBelow = Math.max(before.endedBelow, id.endedBelow());
         Map<Long, CallResult> results = new LinkedHashMap<>(before.results);
         results.keySet().removeIf(sequence -> sequence < endedBelow);
-        results.put(id.sequence(), result.value().length() > MAX_RESULT_BYTES ? FORGOTTEN : result);
+        return new Contents(endedBelow, results);
+    }
+
+    private Contents with(Contents before, CallResult result) {
+        Map<Long, CallResult> results = new LinkedHashMap<>(before.results);
+        results.put(id.sequence(), result.value().length() > CallResult.MAX_STORED_BYTES ? FORGOTTEN : result);
         long bytes = results.values().stream()
                 .mapToLong(each -> each.value().length())
                 .sum();
         for (Map.Entry<Long, CallResult> oldest : results.entrySet()) {
-            if (bytes > MAX_TOTAL_BYTES) {
+            if (bytes > CallResult.MAX_STORED_BYTES_PER_CHANNEL) {
                 bytes -= oldest.setValue(FORGOTTEN).value().length();
             }
         }
-        return new Contents(endedBelow, results);
+        return new Contents(before.endedBelow, results);
     }
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.ApiMapping;
@@ -12,6 +13,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.Futures;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -31,7 +33,7 @@ public final class Transactions implements Store.AcrossSlots {
     private static final int MAX_RUNNING_BODIES = 64;
 
     private final Coordinators coordinators;
-    private final Executor bodyThreads;
+    private final LimitedExecutor bodyThreads;
     private final Executor functionThreads;
     private final CallExecutor executor;
 
@@ -62,21 +64,29 @@ public final class Transactions implements Store.AcrossSlots {
     @Override
     public <T extends @Nullable Object> T transact(Store store, Collection<Bytes> keys, Function<Transaction, T> body) {
         List<Bytes> declared = checkKeys(keys);
-        if (declared.isEmpty()) {
-            return runAlone(store, QueuedCall.Kind.ALONE, declared, body);
-        }
-        return BodyFailure.unwrap(
-                () -> store.await(true, here -> executor.call(here, declared, BodyFailure.wrap(body), here::callback)));
+        return runBlocking(store, declared.isEmpty() ? QueuedCall.Kind.ALONE : QueuedCall.Kind.SHARED, declared, body);
     }
 
-    /** Runs the body on the calling thread. The call needs no timer, because each of its steps has a deadline. */
-    private <T extends @Nullable Object> T runAlone(
+    /** Runs the body on the calling thread. A call that runs alone needs no timer, because each step has a deadline. */
+    private <T extends @Nullable Object> T runBlocking(
             Store store, QueuedCall.Kind kind, List<Bytes> keys, Function<Transaction, T> body) {
-        Function<Transaction, T> recorded = BodyFailure.wrap(body);
-        return BodyFailure.unwrap(() -> store.await(
-                kind != QueuedCall.Kind.SNAPSHOT,
-                here -> executor.submit(
-                        new QueuedCall<>(kind, keys, recorded::apply, here::callback, here), () -> {})));
+        Function<Transaction, T> wrapped = BodyFailure.wrap(body);
+        List<QueuedCall<T>> started = new ArrayList<>(1);
+        return BodyFailure.unwrap(() -> {
+            try {
+                return store.await(true, here -> {
+                    QueuedCall<T> call = new QueuedCall<>(kind, keys, wrapped::apply, here::callback, here, true);
+                    started.add(call);
+                    return kind.isShared() ? executor.submitWithTimer(call, 0) : executor.submit(call, () -> {});
+                });
+            } catch (OutcomeUnknownException e) {
+                QueuedCall<T> call = started.get(0);
+                if (!call.answer.isCancelled()) {
+                    throw e;
+                }
+                return store.await(true, here -> call.outcomeAfterInterrupt());
+            }
+        });
     }
 
     @Override
@@ -86,12 +96,18 @@ public final class Transactions implements Store.AcrossSlots {
         return Futures.guarded(() -> {
                     List<Bytes> declared = checkKeys(keys);
                     return declared.isEmpty()
-                            ? executor.submitWithTimer(
-                                    new QueuedCall<>(QueuedCall.Kind.ALONE, declared, body::apply, bodyThreads, store),
-                                    0)
-                            : executor.call(store, declared, body, functionThreads);
+                            ? startAlone(store, body)
+                            : executor.call(store, declared, body, functionThreads, false);
                 })
                 .whenCompleteAsync((result, failure) -> {}, store::callback);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> startAlone(Store store, Function<Transaction, T> body) {
+        LimitedExecutor.Client threads = bodyThreads.newClient();
+        CompletableFuture<T> answer = executor.submitWithTimer(
+                new QueuedCall<>(QueuedCall.Kind.ALONE, List.of(), body::apply, threads, store, false), 0);
+        Futures.consume(answer, result -> {}, failure -> threads.discardWaitingTask());
+        return answer;
     }
 
     @Override
@@ -102,7 +118,7 @@ public final class Transactions implements Store.AcrossSlots {
             size.add(key, 0);
         }
         List<Bytes> copy = List.copyOf(keys);
-        return runAlone(store, QueuedCall.Kind.SNAPSHOT, copy, transaction -> {
+        return runBlocking(store, QueuedCall.Kind.SNAPSHOT, copy, transaction -> {
             Map<Bytes, VersionedValue> values = new LinkedHashMap<>();
             for (Bytes key : transaction.getAll(copy).keySet()) {
                 values.put(key, transaction.getVersioned(key).orElseThrow());

@@ -29,7 +29,7 @@ public final class Callbacks {
         this.executor = chosen == null ? threads.callbacks() : chosen;
         this.completing = new CallbackBatcher(executor);
         this.listening = new CallbackBatcher(executor);
-        this.functions = new CallbackBatcher(threads.callbacks());
+        this.functions = CallbackBatcher.forBlockingCallbacks(threads.callbacks());
         this.functionExecutor = functions::add;
         this.own = new CallbackBatcher(threads.callbacks());
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.client.txn.CallId;
+import io.elastickv.embedded.internal.client.txn.CallResult;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
@@ -62,14 +63,34 @@ final class FunctionProtocolTest {
         CallChannels channels = new CallChannels(7);
         CallChannels.Registration first = channels.begin(Bytes.utf8("{s}a"));
         CallChannels.Registration second = channels.begin(Bytes.utf8("{s}a"));
-        channels.end(second);
+        channels.end(second, 0);
         CallChannels.Registration third = channels.begin(Bytes.utf8("{s}a"));
         assertThat(third.id).isEqualTo(new CallId(7, 0, 3, 1, false));
         assertThat(channels.begin(Bytes.utf8("{s}b")).id).isEqualTo(new CallId(7, 1, 4, 4, false));
 
-        channels.end(first);
-        channels.end(third);
+        channels.end(first, 0);
+        channels.end(third, 0);
         assertThat(channels.begin(Bytes.utf8("{s}c")).id).isEqualTo(new CallId(7, 0, 5, 5, false));
+    }
+
+    @Test
+    void theOldestLargeResultsAreRemovedWithoutEndingLaterCalls() {
+        CallChannels channels = new CallChannels(7);
+        int bytes = CallResult.MAX_STORED_BYTES;
+        int kept = (int) (CallChannels.MAX_IDLE_BYTES / bytes);
+        List<Bytes> keys = IntStream.range(0, kept + 1)
+                .mapToObj(i -> Bytes.utf8("{s}" + i))
+                .toList();
+        List<CallChannels.Registration> calls =
+                keys.stream().map(channels::begin).toList();
+        calls.subList(0, kept)
+                .forEach(call -> assertThat(channels.end(call, bytes)).isEmpty());
+        CallChannels.Registration later = channels.begin(keys.get(0));
+
+        assertThat(channels.end(calls.get(kept), bytes)).singleElement().satisfies(removed -> {
+            assertThat(removed.id().channel()).isEqualTo(later.id.channel());
+            assertThat(removed.id().endedBelow()).isBetween(calls.get(0).id.sequence() + 1, later.id.sequence());
+        });
     }
 
     @Test
