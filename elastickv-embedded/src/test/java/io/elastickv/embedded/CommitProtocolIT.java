@@ -6,7 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.ImportMode;
+import io.elastickv.api.ImportResult;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.PutOptions;
 import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
@@ -17,15 +21,19 @@ import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests heartbeats, the resolver and the closing of a node with transactions that are held up at a chosen step. */
 final class CommitProtocolIT extends ServicesFixture {
@@ -137,6 +145,48 @@ final class CommitProtocolIT extends ServicesFixture {
         assertThat(node.store().snapshot(List.of(primary, prepared))).isEmpty();
     }
 
+    @Test
+    void aRestoreAppliesTheIntentsOfCommittedTransactionsEvenIfTheOldExpiryHasPassed(@TempDir Path directory) {
+        Bytes primary = keyNear(0);
+        Bytes extended = keyNear(16_000);
+        Bytes written = keyNear(16_000);
+        Bytes lapsed = keyNear(16_000);
+        Bytes undone = keyNear(16_000);
+        Instant expiry = Instant.now().plusSeconds(2);
+        Stream.of(extended, lapsed)
+                .forEach(key ->
+                        node.store().put(key, b("old"), PutOptions.defaults().expiry(Expiry.at(expiry))));
+        TransactionId committed = prepare(primary, List.of(persist(extended), put(written)));
+        TransactionId undecided = prepare(keyNear(0), List.of(persist(lapsed), put(undone)));
+        List<Integer> slots = List.of(KeySlot.of(extended), KeySlot.of(written));
+        send(new TransactionCommand.CommitSlots(committed, slots, List.of(put(primary))));
+
+        Path file = directory.resolve("backup");
+        AtomicReference<CompletableFuture<?>> export = new AtomicReference<>();
+        awaitKeepingAlive(committed, () -> {
+            boolean expired = Instant.now().isAfter(expiry.plusMillis(100));
+            send(new TransactionCommand.Heartbeat(slots.get(0), List.of(committed, undecided), List.of()));
+            if (expired && export.get() == null) {
+                export.set(inThread(() -> node.backups().exportTo(file, PATIENCE)));
+            }
+            return expired && export.get().isDone();
+        });
+        export.get().join();
+        node.store().clear();
+
+        ImportResult result = node.backups().importFrom(file, ImportMode.INTO_EMPTY, PATIENCE);
+        assertThat(result.expired()).isZero();
+        assertThat(node.store().snapshot(List.of(primary, extended, written, lapsed, undone)))
+                .containsOnlyKeys(primary, extended, written);
+    }
+
+    private static Part persist(Bytes key) {
+        return new Part(
+                KeySlot.of(key),
+                SlotBatch.of(Batch.builder().expire(key, Expiry.never()).build())
+                        .command());
+    }
+
     private static CompletableFuture<Boolean> transact(ElastickvNode through, List<Bytes> keys, AtomicInteger runs) {
         return inThread(() -> through.store().transact(tx -> {
             runs.incrementAndGet();
@@ -155,12 +205,16 @@ final class CommitProtocolIT extends ServicesFixture {
 
     /** Prepares a write without a coordinator. The transaction is the youngest, so other transactions wait for it. */
     private TransactionId prepare(Bytes primary, Bytes key) {
+        return prepare(primary, List.of(put(key)));
+    }
+
+    private TransactionId prepare(Bytes primary, List<Part> parts) {
         TransactionId id = new TransactionId(
                 Long.MAX_VALUE - numbers.incrementAndGet(),
                 0,
                 KeySlot.of(primary),
                 System.currentTimeMillis() + 600_000);
-        assertThat(send(new TransactionCommand.PrepareSlots(id, List.of(put(key)))))
+        assertThat(send(new TransactionCommand.PrepareSlots(id, parts)))
                 .isEqualTo(new CommandResult.BatchDone(true, List.of()));
         return id;
     }

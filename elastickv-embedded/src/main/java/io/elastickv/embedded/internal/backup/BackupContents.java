@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.servicestate.Leases;
 import io.elastickv.embedded.internal.servicestate.PendingWrites;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
+import io.elastickv.embedded.internal.storage.Timed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,6 +44,10 @@ final class BackupContents {
     /** The digests of the ephemeral entries, which are not restored because their sessions do not survive. */
     private final Set<Bytes> ephemeral = new HashSet<>();
 
+    /** The keys whose expiry an uncommitted transaction would change. The file contains them even if they expired. */
+    private final Set<Bytes> notExtended = new HashSet<>();
+
+    private long latestMillis;
     private long millisAboveTokens;
 
     /** Reads the whole file, which also verifies it. */
@@ -73,6 +78,10 @@ final class BackupContents {
                                 .add(step);
                     }
                 }
+            } else {
+                intent.batch().steps().stream()
+                        .filter(step -> step instanceof Command.Expire)
+                        .forEach(step -> notExtended.add(UnsafeBytes.wrap(step.key())));
             }
         }
     }
@@ -94,7 +103,8 @@ final class BackupContents {
     private BackupInfo read(Visitor visitor) {
         try (BackupReader reader = BackupReader.open(files, file)) {
             BackupInfo found = reader.read(block -> block.forEach(visitor::entry));
-            millisAboveTokens = Math.max(millisAboveTokens, reader.latestMillis() + 1);
+            latestMillis = reader.latestMillis();
+            millisAboveTokens = Math.max(millisAboveTokens, latestMillis + 1);
             return found;
         }
     }
@@ -126,7 +136,9 @@ final class BackupContents {
             if (writes != null) {
                 unvisited.remove(UnsafeBytes.wrap(key));
                 writes.visitResult(value, expiresAtMillis, visitor::entry);
-            } else if (!ReservedKeys.isSystem(key)) {
+            } else if (!ReservedKeys.isSystem(key)
+                    && !(Timed.isExpired(expiresAtMillis, latestMillis)
+                            && notExtended.contains(UnsafeBytes.wrap(key)))) {
                 visitor.entry(key, value, expiresAtMillis);
             }
         });

@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -14,9 +16,11 @@ import java.util.function.Supplier;
  * @param capture opens a copy-on-write view of the replica's state, or throws an {@link IllegalStateException} if
  *     another view is open
  * @param excerpt copies the entries of a small map; see {@link MapExcerpt#of}
+ * @param keptWhenExpired returns the keys to export even if they have expired, because a transaction may extend them
  */
 public record ExportableShard(
         ReplicaGroup group,
         BooleanSupplier busy,
         Supplier<CapturedState> capture,
-        Function<byte[], Optional<CapturedState>> excerpt) {}
+        Function<byte[], Optional<CapturedState>> excerpt,
+        Supplier<Set<ByteKey>> keptWhenExpired) {}

@@ -11,10 +11,12 @@ import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,7 @@ final class ShardExport {
     private EntryBlock.Builder builder = new EntryBlock.Builder();
 
     private volatile @Nullable CapturedState capture;
+    private volatile Set<ByteKey> keptWhenExpired = Set.of();
     private volatile boolean copied;
     private volatile boolean complete;
     private volatile long touchedNanos;
@@ -127,6 +130,7 @@ final class ShardExport {
                 term = leaderTerm;
                 isFrozen = true;
                 copied = state instanceof MapExcerpt;
+                keptWhenExpired = shard.keptWhenExpired().get();
                 capture = state;
                 reply.granted(
                         BackupProtocol.encode(new Standing(leaderTerm, index, state.logTimeMillis(), state.slots())));
@@ -234,7 +238,9 @@ final class ShardExport {
             long logTimeMillis = state.logTimeMillis();
             boolean more = state.step(
                     (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-                        if (Timed.isExpired(expiresAtMillis, logTimeMillis) || !isWanted(keyIn, keyOffset, keyLength)) {
+                        boolean gone =
+                                Timed.isExpired(expiresAtMillis, logTimeMillis) && !isKept(keyIn, keyOffset, keyLength);
+                        if (gone || !isWanted(keyIn, keyOffset, keyLength)) {
                             return;
                         }
                         builder.add(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, expiresAtMillis);
@@ -262,6 +268,11 @@ final class ShardExport {
             LOG.error("export {} failed", name, e);
             end(String.valueOf(e.getMessage()));
         }
+    }
+
+    private boolean isKept(byte[] keyIn, int offset, int length) {
+        return !keptWhenExpired.isEmpty()
+                && keptWhenExpired.contains(new ByteKey(Arrays.copyOfRange(keyIn, offset, offset + length)));
     }
 
     private boolean isWanted(byte[] keyIn, int offset, int length) {

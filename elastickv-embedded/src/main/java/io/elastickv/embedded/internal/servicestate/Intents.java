@@ -16,10 +16,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -244,6 +246,16 @@ public final class Intents {
                                 .anyMatch(required -> required.condition() instanceof Precondition.Held held
                                         && tokens.contains(held.token()))),
                 entries.now());
+    }
+
+    /** Returns the keys whose expiry an intent changes. Such a key may come back to life when the intent is applied. */
+    public Set<ByteKey> keysWithPendingExpiry() {
+        return intents.values().stream()
+                .filter(intent -> !intent.legacy())
+                .flatMap(intent -> intent.batch().steps().stream())
+                .filter(step -> step instanceof Command.Expire)
+                .map(step -> new ByteKey(step.key()))
+                .collect(Collectors.toSet());
     }
 
     /** Returns one element for each intent. */

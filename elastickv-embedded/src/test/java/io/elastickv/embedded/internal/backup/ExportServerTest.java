@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,8 @@ class ExportServerTest {
         replica = new ReplicaFixture(directory, "n1", "n2", "n3");
         server = new ExportServer(
                 shard -> shard == SHARD
-                        ? new ExportableShard(replica.group, () -> busy, this::capture, prefix -> Optional.empty())
+                        ? new ExportableShard(
+                                replica.group, () -> busy, this::capture, prefix -> Optional.empty(), Set::of)
                         : null,
                 new ShardExport.SpoolContext(files, SPOOLS, writerTasks::add, () -> usableBytes, 1000));
         server.register(handlers::put);

@@ -85,7 +85,8 @@ public final class ShardHost {
                 group,
                 stateMachine::isCapturing,
                 () -> new CheckpointedState(stateMachine.beginCapture()),
-                prefix -> MapExcerpt.of(stateMachine, prefix));
+                prefix -> MapExcerpt.of(stateMachine, prefix),
+                () -> stateMachine.system().intents.keysWithPendingExpiry());
     }
 
     /** Returns the replica's load and size for a load report. May be called on any thread. */
