@@ -221,8 +221,9 @@ public final class Store {
      * releases the capacity.
      */
     public CompletableFuture<Runnable> reserve(int bytes) {
-        return future((requests, deadlineNanos, completion) ->
-                requests.whenOpen(deadlineNanos, completion, () -> requests.reserve(bytes, deadlineNanos, completion)));
+        return future(ShardCalls.since(
+                ClusterVersion.SECOND,
+                (requests, deadlineNanos, completion) -> requests.reserve(bytes, deadlineNanos, completion)));
     }
 
     public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {

@@ -190,13 +190,14 @@ final class Admission {
      * is busy with the other large writes.
      */
     boolean maySend(ShardOperation.Write write) {
-        if (write.admittedBytes < LARGE_BYTES || write.sendingBytes > 0) {
+        int size = Math.max(write.admittedBytes, write.reservedBytes);
+        if (size < LARGE_BYTES || write.sendingBytes > 0) {
             return true;
         }
-        if (!sending.take(write.admittedBytes)) {
+        if (!sending.take(size)) {
             return false;
         }
-        write.sendingBytes = write.admittedBytes;
+        write.sendingBytes = size;
         return true;
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
@@ -91,10 +92,19 @@ public final class Requests {
             completion.failure(refusal);
             return;
         }
-        submit(
-                owner.client(),
-                new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion),
-                bytes);
+        ShardOperation.Write write =
+                new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion);
+        if (bytes == Router.ALWAYS_ADMITTED && carriesParts(command)) {
+            write.reservedBytes = ByteWriter.sizeOf(command);
+        }
+        submit(owner.client(), write, bytes);
+    }
+
+    private static boolean carriesParts(Command command) {
+        return command instanceof TransactionCommand.PrepareSlots
+                || command instanceof TransactionCommand.CommitSlots
+                || command instanceof TransactionCommand.Prepare
+                || command instanceof TransactionCommand.Commit;
     }
 
     /** Sends a query to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */

@@ -24,6 +24,8 @@ final class SessionWindow {
      * that the state machine keeps for the session.
      */
     private static final int MAX_COMMANDS = 16_384;
+    /** The additional span for commands that release locks, because a full session's commands may wait for them. */
+    private static final int RESERVED_COMMANDS = 4_096;
     /** A full session is replaced by a new session if fewer than this many of its commands are in flight. */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;
     /**
@@ -125,7 +127,7 @@ final class SessionWindow {
      */
     boolean enter(ShardOperation.Write write) {
         Session session = current;
-        if (session == null || session.isFull()) {
+        if (session == null || (session.isFull() && !fitsIntoReserve(session, write))) {
             waiting.add(write);
             return false;
         }
@@ -137,6 +139,10 @@ final class SessionWindow {
         write.openedMillis = session.openedMillis;
         write.sequence = place.sequence;
         return true;
+    }
+
+    private static boolean fitsIntoReserve(Session session, ShardOperation.Write write) {
+        return write.endsTransaction() && session.places.size() < MAX_COMMANDS + RESERVED_COMMANDS;
     }
 
     /** Removes and returns the next queued write, or returns null if no write is queued or the session has no room. */

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,8 @@ abstract class ShardOperation {
         boolean maybeApplied;
         /** Whether only the log may report a conflict, because an earlier attempt may have been applied. */
         boolean needsResultFromLog;
+        /** The size of a command that the admission counts only as part of a {@link Reservation}, or 0. */
+        int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */
         int sendingBytes;
         /** The session that numbered the command. The command may have moved to another shard since. */
@@ -106,6 +109,16 @@ abstract class ShardOperation {
             super(slot, startNanos, deadlineNanos);
             this.command = command;
             this.completion = completion;
+        }
+
+        /** Returns whether the command decides, finishes or keeps alive a transaction that has intents. */
+        boolean endsTransaction() {
+            if (command instanceof TransactionCommand.CommitSlots commit) {
+                return !commit.preparedSlots().isEmpty();
+            }
+            return command instanceof TransactionCommand
+                    && !(command instanceof TransactionCommand.Prepare
+                            || command instanceof TransactionCommand.PrepareSlots);
         }
 
         @Override

@@ -9,8 +9,11 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.shard.MeterReading;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The token buckets of hot keys, in virtual time. */
@@ -59,6 +62,20 @@ final class KeyReliefTest {
         assertThat(relief.tokensPerSecond()).isCloseTo(25_000, within(1.0));
         admitted("hot", 100_000);
         assertThat(admitted("hot", 100_000)).isCloseTo(25_000, within(2));
+    }
+
+    @Test
+    void aCommitIsThrottledUnlessOtherShardsHavePrepared() {
+        relief.relieve(List.of(HOT), now);
+        IntStream.range(0, 5_000).forEach(i -> relief.admits(put("hot"), now));
+        TransactionId id = new TransactionId(1, 0, 0, 0);
+        List<TransactionCommand.Part> parts = List.of(
+                new TransactionCommand.Part(0, new Command.AtomicBatch(List.of(), List.of((Command.Step) put("hot")))));
+
+        assertThat(relief.admits(new TransactionCommand.CommitSlots(id, List.of(), parts), now))
+                .isFalse();
+        assertThat(relief.admits(new TransactionCommand.CommitSlots(id, List.of(1), parts), now))
+                .isTrue();
     }
 
     @Test
