@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -68,6 +70,8 @@ final class CutTaker {
      */
     record Cut(long export, List<Part> parts) {}
 
+    private record Replica(int shard, String node) {}
+
     /** Waits between attempts. */
     @FunctionalInterface
     interface Pause {
@@ -81,6 +85,9 @@ final class CutTaker {
     private final Pause pause;
     private final long startMillis;
     private String problem = "";
+
+    /** The replicas that the current attempt has asked to prepare, and that may be reserved or frozen for it. */
+    private final Set<Replica> prepared = new LinkedHashSet<>();
 
     /** The time by which every shard must have a leader. The deadline moves while the export waits for others. */
     private long leadersNanos;
@@ -146,6 +153,22 @@ final class CutTaker {
     private @Nullable Cut attemptInTurn(long freezeMillis, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         long export = ThreadLocalRandom.current().nextLong();
+        try {
+            return attemptInTurn(export, freezeMillis, deadlineNanos);
+        } finally {
+            // An export that times out is the oldest one, so its reservations would keep all others waiting.
+            endPrepared(export);
+        }
+    }
+
+    /** Ends the export on the replicas in {@link #prepared}, which resumes their writes and frees their views. */
+    private void endPrepared(long export) {
+        prepared.forEach(replica -> calls.end(replica.node, export, replica.shard));
+        prepared.clear();
+    }
+
+    private @Nullable Cut attemptInTurn(long export, long freezeMillis, long deadlineNanos)
+            throws ExportFailedException, InterruptedException {
         // The turn has an ID of its own, because it must be ended before the export is.
         long turn = ~export;
         while (true) {
@@ -162,7 +185,13 @@ final class CutTaker {
                         remaining(deadlineNanos),
                         BackupProtocol::standing));
                 if (outcome.value() != null) {
-                    return attempt(export, leaders, freezeMillis);
+                    Cut cut = attempt(export, leaders, freezeMillis);
+                    if (cut != null) {
+                        cut.parts().forEach(part -> prepared.remove(new Replica(part.shard, part.node)));
+                    }
+                    // The writes of a failed attempt must be resumed before the next export gets its turn.
+                    endPrepared(export);
+                    return cut;
                 }
                 if (System.nanoTime() - deadlineNanos < 0) {
                     pause.millis(PAUSE_MILLIS);
@@ -199,6 +228,7 @@ final class CutTaker {
                     onlyBusy = false;
                 } else {
                     leaders.put(shard, leader);
+                    prepared.add(new Replica(shard.id(), leader));
                     asked.put(
                             shard,
                             calls.ask(
@@ -247,29 +277,18 @@ final class CutTaker {
 
     private @Nullable Cut attempt(long export, Map<ShardRoute, String> leaders, long freezeMillis)
             throws InterruptedException {
-        boolean taken = false;
-        try {
-            Map<ShardRoute, Standing> frozen =
-                    askAll(leaders, RpcMethods.BACKUP_FREEZE, export, freezeMillis, freezeMillis * 1_000_000);
-            if (frozen == null) {
-                return null;
-            }
-            if (!coversEverySlotOnce(frozen)) {
-                return null;
-            }
-            // All shards have paused their writes, so their snapshots show the cluster at this instant.
-            if (askAll(leaders, RpcMethods.BACKUP_RELEASE, export, 0, CALL_NANOS) == null) {
-                return null;
-            }
-            List<Part> parts = new ArrayList<>();
-            frozen.forEach((shard, where) -> parts.add(new Part(shard.id(), leaders.getOrDefault(shard, ""), where)));
-            taken = true;
-            return new Cut(export, parts);
-        } finally {
-            if (!taken) {
-                leaders.forEach((shard, leader) -> calls.end(leader, export, shard.id()));
-            }
+        Map<ShardRoute, Standing> frozen =
+                askAll(leaders, RpcMethods.BACKUP_FREEZE, export, freezeMillis, freezeMillis * 1_000_000);
+        if (frozen == null || !coversEverySlotOnce(frozen)) {
+            return null;
         }
+        // All shards have paused their writes, so their snapshots show the cluster at this instant.
+        if (askAll(leaders, RpcMethods.BACKUP_RELEASE, export, 0, CALL_NANOS) == null) {
+            return null;
+        }
+        List<Part> parts = new ArrayList<>();
+        frozen.forEach((shard, where) -> parts.add(new Part(shard.id(), leaders.getOrDefault(shard, ""), where)));
+        return new Cut(export, parts);
     }
 
     /**

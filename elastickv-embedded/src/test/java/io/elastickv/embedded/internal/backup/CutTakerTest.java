@@ -194,7 +194,18 @@ class CutTakerTest {
                 ? BackupProtocol.encode(new Refusal(1, "n0", "earlier snapshots are waiting"))
                 : granted(request);
         assertThatThrownBy(this::take).hasMessageContaining("use a longer timeout");
-        assertThat(asked).endsWith("leave 0 at n0").noneMatch(call -> call.startsWith("freeze"));
+        assertThat(asked)
+                .endsWith("leave 0 at n0", "end 0 at n0", "end 1 at n1", "end 2 at n2")
+                .noneMatch(call -> call.startsWith("freeze"));
+    }
+
+    @Test
+    void anExportThatTimesOutWhileAShardIsBusyCancelsItsReservations() {
+        leaders = (node, method, request) -> request.shard() == 1
+                ? BackupProtocol.encode(new Refusal(1, "n1", "an earlier backup or scan is using the shard"))
+                : granted(request);
+        assertThatThrownBy(this::take).hasMessageContaining("an earlier backup or scan");
+        assertThat(asked).endsWith("end 0 at n0", "end 1 at n1", "end 2 at n2");
     }
 
     @Test
