@@ -54,17 +54,6 @@ public final class Feeds {
         }
     }
 
-    /** A change of the current command that is not in its history yet. */
-    private record Pending(History history, KeyChange change) {
-        /**
-         * Returns the key by which the changes of a command are sorted. A block needs its changes in the order of their
-         * positions. The other histories must receive their changes in the same order as under cluster version 2.
-         */
-        ChangePosition order() {
-            return history.usesBlocks ? change.position() : ChangePosition.NOW;
-        }
-    }
-
     /**
      * The maximum number of histories that have changes only on the heap. The limit bounds that memory and the work of
      * {@link #flush}. It has no effect on the results of commands and queries.
@@ -82,7 +71,7 @@ public final class Feeds {
     /** Contains every history that has changes only on the heap, in the order in which those changes began. */
     private final Set<History> buffering = new LinkedHashSet<>();
 
-    private final List<Pending> pending = new ArrayList<>();
+    private final PendingChanges pending = new PendingChanges();
     private int ordinal;
     private final HistoryLimits limits;
     private long bytes;
@@ -232,12 +221,14 @@ public final class Feeds {
 
     /** Returns whether a watch that reports previous values selects the key. */
     boolean needsPreviousValue(int slot, byte[] key) {
-        if (withPrevious.isEmpty()) {
-            return false;
-        }
+        return !withPrevious.isEmpty() && !historiesWithPrevious(slot, key).isEmpty();
+    }
+
+    private List<History> historiesWithPrevious(int slot, byte[] key) {
         List<History> found = new ArrayList<>(0);
         withPrevious.forEachHistoryOf(slot, key, found::add);
-        return !found.isEmpty();
+        found.removeIf(history -> !pending.isComplete(history));
+        return found;
     }
 
     /**
@@ -251,10 +242,10 @@ public final class Feeds {
         }
         ChangePosition position = nextPosition(slot);
         KeyChange change = new KeyChange(position, kind, key, value);
-        withoutPrevious.forEachHistoryOf(slot, key, history -> pending.add(new Pending(history, change)));
+        withoutPrevious.forEachHistoryOf(slot, key, history -> pending.add(history, change));
         if (!withPrevious.isEmpty()) {
-            KeyChange complete = new KeyChange(position, kind, key, value, previous);
-            withPrevious.forEachHistoryOf(slot, key, history -> pending.add(new Pending(history, complete)));
+            pending.addWithPrevious(
+                    historiesWithPrevious(slot, key), new KeyChange(position, kind, key, value, previous));
         }
     }
 
@@ -272,7 +263,7 @@ public final class Feeds {
 
     /** Notes for one watch only that the current command removes a key. */
     void removed(History history, int slot, KeyChange.Kind kind, byte[] key, byte @Nullable [] previous) {
-        pending.add(new Pending(history, new KeyChange(nextPosition(slot), kind, key, NO_VALUE, previous)));
+        pending.add(history, new KeyChange(nextPosition(slot), kind, key, NO_VALUE, previous));
     }
 
     /** Resets one watch, because the current command changes too many of the watched keys to record each change. */
@@ -289,15 +280,7 @@ public final class Feeds {
         if (feeds.isEmpty()) {
             return;
         }
-        if (pending.size() > 1) {
-            pending.sort(Comparator.comparing(Pending::order));
-        }
-        for (Pending one : pending) {
-            append(one.history, one.change);
-            oldestMillis = Math.min(oldestMillis, entries.now());
-            waiters.wake(one.history.watch);
-        }
-        pending.clear();
+        pending.drain(this::append, this::restart);
         ordinal = 0;
         if (entries.now() >= nextExpiryMillis) {
             expire();
@@ -316,6 +299,8 @@ public final class Feeds {
             update(eldest, eldest::flush);
             buffering.remove(eldest);
         }
+        oldestMillis = Math.min(oldestMillis, entries.now());
+        waiters.wake(history.watch);
     }
 
     /** Runs an action that modifies a history, and adjusts the total sizes. */

@@ -104,6 +104,29 @@ final class PreviousValuesTest {
     }
 
     @Test
+    void aCommandThatRemovesTooManyLargeValuesResetsOnlyTheWatchThatNeedsThem() {
+        KeySelector small = new KeySelector(b("{a}small"), true, true);
+        apply(new BlockWatchCommand(SLOT, small));
+        List<byte[]> keys = List.of(b("{a}1"), b("{a}2"), b("{a}3"), b("{a}small"));
+        for (String key : List.of("{a}1", "{a}2", "{a}3")) {
+            put(key, new byte[6 << 20], new ExpiryChange.After(1));
+        }
+        put("{a}small", b("few"), new ExpiryChange.After(1));
+        apply(new Command.EvictExpired(keys));
+
+        assertThat(ofLastCommand(WITH_PREVIOUS).status()).isEqualTo(Changes.Status.TOO_OLD);
+        assertThat(eventsOfLastCommand(PLAIN)).hasSize(4);
+        assertThat(eventsOfLastCommand(small)).containsExactly("EXPIRE few");
+
+        put("{a}1", new byte[6 << 20], ExpiryChange.NEVER);
+        apply(new Command.DeleteAll(keys));
+        assertThat(ofLastCommand(WITH_PREVIOUS).parts().get(0).changes())
+                .as("the next command has a new allowance")
+                .map(change -> change.previous().length)
+                .containsExactly(6 << 20);
+    }
+
+    @Test
     void theMessagesKeepTheirBytes() {
         assertThat(List.of(
                         new BlockWatchCommand(5, new KeySelector(b("p"), true, true)),
