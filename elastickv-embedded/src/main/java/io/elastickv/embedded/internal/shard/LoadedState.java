@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** A shard's state that was read from a checkpoint and is ready to be installed. Not thread-safe. */
 public final class LoadedState implements AutoCloseable {
 
+    private final CheckpointDirectory directory;
     private final CheckpointManifest manifest;
     private final ShardStore store;
     private final @Nullable ShardStore given;
@@ -16,10 +18,12 @@ public final class LoadedState implements AutoCloseable {
     private boolean taken;
 
     LoadedState(
+            CheckpointDirectory directory,
             CheckpointManifest manifest,
             ShardStore store,
             @Nullable ShardStore given,
             SessionsPart.Contents remembered) {
+        this.directory = directory;
         this.given = given;
         this.manifest = manifest;
         this.store = store;
@@ -58,6 +62,7 @@ public final class LoadedState implements AutoCloseable {
                 null);
         state.arriving = remembered.arriving();
         state.setCopy(remembered.copy());
+        directory.markInstalled(manifest);
         return state;
     }
 

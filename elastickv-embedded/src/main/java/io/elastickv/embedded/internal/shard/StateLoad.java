@@ -107,7 +107,7 @@ public final class StateLoad implements AutoCloseable {
             kept.beginCommand(manifest.index());
             kept.split(copy.id().last() + 1).close();
         }
-        return new LoadedState(manifest, kept, away, contents);
+        return new LoadedState(directory, manifest, kept, away, contents);
     }
 
     /** Frees the loaded data unless {@link #finish} was called. Must not run while a file is loading. Idempotent. */

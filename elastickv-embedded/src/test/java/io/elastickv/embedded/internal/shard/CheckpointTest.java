@@ -161,7 +161,7 @@ class CheckpointTest {
     }
 
     @Test
-    void filesThatNobodyHasVerifiedAreNotUsedAgain() throws IOException {
+    void filesThatTheStateWasNeitherWrittenToNorLoadedFromAreNotUsedAgain() throws IOException {
         CheckpointDirectory directory = CheckpointFixture.open(files);
         try (ShardFixture shard = new ShardFixture(StorageEngine.HEAP)) {
             shard.put("a", "1");
@@ -172,7 +172,7 @@ class CheckpointTest {
                     .isZero();
             CheckpointDirectory verified = CheckpointFixture.open(files.afterKill());
             verified.verify(verified.manifests().get(0));
-            assertThat(common(first, write(shard, verified))).isEqualTo(1);
+            assertThat(common(first, write(shard, verified))).isZero();
         }
     }
 

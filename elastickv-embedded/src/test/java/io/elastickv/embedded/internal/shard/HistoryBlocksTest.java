@@ -132,6 +132,58 @@ final class HistoryBlocksTest {
     }
 
     @Test
+    void aCheckpointReusesNoFileOfASnapshotThatWasReceivedButNotInstalled() throws IOException {
+        byte[] low = KEYS.get(0);
+        byte[] high = "foo".getBytes(UTF_8);
+        CheckpointDirectory ofLeader = CheckpointFixture.open(new FaultyFiles());
+        CheckpointDirectory ofFollower = CheckpointFixture.open(new FaultyFiles());
+        try (Shards one = new Shards(KeySlot.COUNT);
+                Shards other = new Shards(KeySlot.COUNT)) {
+            Shard leader = one.all.get(0);
+            Shard follower = other.all.get(0);
+            for (Shard replica : List.of(leader, follower)) {
+                replica.apply(new BlockWatchCommand(0, ALL));
+                // The replicas end their first blocks at different changes.
+                for (Shard flushing : List.of(leader, follower)) {
+                    replica.put(low, low, ExpiryChange.NEVER);
+                    if (replica.equals(flushing)) {
+                        replica.machine.beginCapture().close();
+                    }
+                }
+                replica.put(high, high, ExpiryChange.NEVER);
+                // The bucket of the first block now has the same last change and number of keys on both replicas.
+                replica.apply(new BlockWatchCommand(0, ALL));
+            }
+            CheckpointManifest snapshot =
+                    CheckpointFixture.transfer(ofLeader, leader.writeCheckpoint(ofLeader), ofFollower, 4096);
+            follower.machine.load(ofFollower, snapshot).close();
+            follower.put(high, high, ExpiryChange.NEVER);
+            follower.restart(ofFollower);
+
+            Changes changes = other.changes(ALL, new CursorRange(0, KeySlot.COUNT - 1, ChangePosition.after(1)));
+            assertThat(changes.parts().get(0).changes())
+                    .map(change -> change.position().version())
+                    .containsExactly(2L, 3L, 4L, 6L);
+        }
+    }
+
+    @Test
+    void aBufferSurvivesACheckpointDirectlyAfterTheGivenSlotsWereDropped() throws IOException {
+        try (Shards shards = new Shards()) {
+            Shard shard = shards.all.get(0);
+            shard.apply(new BlockWatchCommand(0, ALL));
+            shard.apply(new OwnershipCommand.GiveSlots(1, 2, 0, 9, 5));
+            shard.put(KEYS.get(0), new byte[1], ExpiryChange.NEVER);
+            shard.put(KEYS.get(0), new byte[2], ExpiryChange.NEVER);
+            shard.apply(new OwnershipCommand.DropSlots(2));
+            shard.restart();
+
+            Changes changes = shards.changes(ALL, new CursorRange(10, SLOTS - 1, ChangePosition.after(1)));
+            assertThat(changes.parts().get(0).changes()).hasSize(2);
+        }
+    }
+
+    @Test
     void theEntriesKeepTheirBytes() {
         String registration = "=01" + "0000" + "003f02ffffffffffffffff7f" + "00000000000dbf89";
         String firstPosition = "0000000000000002" + "0000003a00000000";
@@ -171,15 +223,23 @@ final class HistoryBlocksTest {
         }
     }
 
-    private static ShardStateMachine emptyMachine() {
-        return ShardStateMachine.create(1, 1, SlotRanges.of(0, SLOTS - 1), StorageEngine.HEAP, StorageOptions.DEFAULTS);
+    private static ShardStateMachine emptyMachine(int slots) {
+        return ShardStateMachine.create(1, 1, SlotRanges.of(0, slots - 1), StorageEngine.HEAP, StorageOptions.DEFAULTS);
     }
 
     /** One or two shards that together own all slots of the test. */
     private static final class Shards implements AutoCloseable {
-        final List<Shard> all = new ArrayList<>(List.of(new Shard(this, emptyMachine(), 0)));
+        final List<Shard> all = new ArrayList<>();
         long nowMillis = 1_000;
         long epoch = 1;
+
+        Shards() {
+            this(SLOTS);
+        }
+
+        Shards(int slots) {
+            all.add(new Shard(this, emptyMachine(slots), 0));
+        }
 
         Shard ownerOf(int slot) {
             return all.get(all.get(0).slots().contains(slot) ? 0 : 1);
@@ -274,15 +334,21 @@ final class HistoryBlocksTest {
             apply(new Command.Put(key, value, Precondition.ALWAYS, expiry, false));
         }
 
-        void restart() throws IOException {
-            CheckpointDirectory directory = CheckpointFixture.open(new FaultyFiles());
-            CheckpointManifest manifest;
+        CheckpointManifest writeCheckpoint(CheckpointDirectory directory) throws IOException {
             try (StateCapture capture = machine.beginCapture()) {
-                manifest = directory.write(capture, 1, CheckpointFixture.CONFIGURATION);
+                return directory.write(capture, 1, CheckpointFixture.CONFIGURATION);
             }
+        }
+
+        void restart() throws IOException {
+            restart(CheckpointFixture.open(new FaultyFiles()));
+        }
+
+        void restart(CheckpointDirectory directory) throws IOException {
+            CheckpointManifest manifest = writeCheckpoint(directory);
             long storedBytes = machine.system().feeds.usage().storedBytes();
             machine.close();
-            machine = emptyMachine();
+            machine = emptyMachine(SLOTS);
             machine.install(machine.load(directory, manifest), Runnable::run);
             assertThat(machine.system().feeds.usage().storedBytes())
                     .as("recounted bytes")

@@ -170,13 +170,20 @@ public final class CheckpointDirectory {
             }
             in.expectEnd();
             sink.endOfFile(wanted, in);
-            inventory.trust(wanted);
         } catch (CheckpointDamagedException e) {
             inventory.reportDamage(wanted, e);
             throw e;
         } finally {
             inventory.release(manifest);
         }
+    }
+
+    /**
+     * Records that the replica continues from the state of a checkpoint, which lets the next checkpoint reuse the files
+     * of unchanged buckets. Does not block.
+     */
+    public void markInstalled(CheckpointManifest manifest) {
+        inventory.trust(manifest);
     }
 
     /**

@@ -10,8 +10,8 @@ package io.elastickv.embedded.internal.storage.checkpoint;
  * @param slots for a bucket file, the range that contains the slots of all its entries; for a sessions file, the range
  *     from the shard's first slot to its last slot
  * @param lastChange for a bucket file, the index of the last log entry that changed the bucket; for a sessions file,
- *     the checkpoint's index. Two bucket files of the same group contain the same entries if their {@code slots} and
- *     {@code lastChange} are equal.
+ *     the checkpoint's index. A replica's bucket has not changed if its {@code slots} and {@code lastChange} are the
+ *     same as before. Different replicas can store the history of a watch in different entries (ADR 0046).
  * @param keys the number of keys in a bucket file, or 0 for a sessions file
  * @param keyBytes the approximate total length of the keys, which is used to size the off-heap maps when the file is
  *     loaded

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,10 +47,11 @@ final class CheckpointInventory {
     /** The names of the data files that are being written or received. */
     private final Set<String> unfinished = new HashSet<>();
     /**
-     * The numbers of the files that this process has written or verified. A new checkpoint may reuse these files
-     * without reading them again.
+     * The numbers of the files that this process has written from the replica's state, or from which it has installed
+     * that state. A new checkpoint may reuse only these files. An intact file of another origin may divide the history
+     * of a watch into different blocks (ADR 0046), and would then not fit the other files of the new checkpoint.
      */
-    private final Set<Long> trusted = new HashSet<>();
+    private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 
     private record HoldCount(CheckpointManifest manifest, int count) {}
 
@@ -213,8 +215,9 @@ final class CheckpointInventory {
         addDamage(String.valueOf(problem.getMessage()));
     }
 
-    synchronized void trust(CheckpointFile file) {
-        trusted.add(file.number());
+    /** Lets later checkpoints reuse the files of a checkpoint. Takes no lock, so an event loop may call it. */
+    void trust(CheckpointManifest manifest) {
+        manifest.files().forEach(file -> trusted.add(file.number()));
     }
 
     /** Registers the start of a checkpoint write. Returns the newest existing checkpoint, or null if there is none. */
@@ -294,7 +297,6 @@ final class CheckpointInventory {
         damagedManifests.remove(manifest.index());
         for (CheckpointFile file : manifest.files()) {
             unfinished.remove(file.name());
-            trusted.add(file.number());
         }
         manifests.put(manifest.index(), manifest);
         try {

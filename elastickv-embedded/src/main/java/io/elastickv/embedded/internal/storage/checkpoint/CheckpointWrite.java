@@ -163,6 +163,10 @@ public final class CheckpointWrite {
                 source.versionOffset(),
                 source.given(),
                 source.sessionsVersion()));
+        // A snapshot with the same index may have been published in the meantime, in which case it is the result.
+        if (manifest.files().equals(completedFiles)) {
+            inventory.trust(manifest);
+        }
     }
 
     /** Returns the manifest of the checkpoint. May be called only after {@link #step} has returned false. */
