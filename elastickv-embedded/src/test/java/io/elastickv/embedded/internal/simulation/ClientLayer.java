@@ -53,7 +53,8 @@ final class ClientLayer {
         routing = new ProcessRouting(process, scheduler);
         String self = process.node.name;
         Executor callbacks = scheduler::execute;
-        Executor bodies = run.plan.blockingBodies ? scheduler::executeBlocking : callbacks;
+        Executor threads = run.plan.blockingBodies ? scheduler::executeBlocking : callbacks;
+        Executor bodies = run.plan.slowBodies ? scheduler.slow(threads) : threads;
 
         coordinators = new Coordinators(process.node::wallMillis);
         Store plain = new Store(routing.router, new CallbackBatcher(callbacks), run.plan.timeout);

@@ -42,12 +42,32 @@ final class ListWorkload extends Workload {
             case 0 -> snapshot(client, someOf(LISTS, 4));
             case 1 -> getAndCompareAndSet(client, anyOf(LISTS));
             case 2, 3 -> callFunction(client, anyOf(LISTS));
-            default -> transact(client, someOf(LISTS, 3));
+            case 4 -> readAroundAppend(client, someOf(LISTS, 2));
+            default -> {
+                List<Bytes> keys = someOf(LISTS, 3);
+                transact(
+                        client,
+                        keys,
+                        keys.stream().filter(key -> random.nextInt(3) > 0).toList(),
+                        () -> {});
+            }
         }
     }
 
-    private void transact(ClientLayer client, List<Bytes> keys) {
-        List<Bytes> appends = keys.stream().filter(key -> random.nextInt(3) > 0).toList();
+    /**
+     * Reads lists twice on one node, the second time just after another node has appended to a list. The second read
+     * must see the append, even if the first read is still in progress and the two reads could share their work.
+     */
+    private void readAroundAppend(ClientLayer reader, List<Bytes> keys) {
+        transact(reader, keys, List.of(), () -> {});
+        transact(anyOf(run.clients()), keys.subList(0, 1), keys.subList(0, 1), () -> {
+            if (reader.process.isRunning()) {
+                transact(reader, keys, List.of(), () -> {});
+            }
+        });
+    }
+
+    private void transact(ClientLayer client, List<Bytes> keys, List<Bytes> appends, Runnable next) {
         boolean readsAtOnce = random.nextBoolean();
         ListHistory.Operation operation = begin(client, "transaction", keys, appends);
         Function<Transaction, Bytes> body = tx -> {
@@ -63,7 +83,7 @@ final class ListWorkload extends Workload {
             return Bytes.utf8(String.join("|", seen));
         };
         run.transactions.start(
-                operation.call,
+                operation.call.then(next),
                 keys,
                 body,
                 result -> operation.saw(List.of(result.toUtf8().split("\\|", -1))));

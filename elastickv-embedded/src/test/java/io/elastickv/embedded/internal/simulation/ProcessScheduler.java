@@ -6,6 +6,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import io.elastickv.embedded.internal.routing.Scheduler;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /** Supplies the virtual time, the timers, the random numbers and the threads of one process's client layer. */
@@ -29,6 +30,14 @@ final class ProcessScheduler implements Scheduler {
     /** Runs a task that may block after a short delay. */
     void executeBlocking(Runnable task) {
         execute(() -> threads.start(task));
+    }
+
+    /** Returns an executor for which tasks often wait for as long as several commits take, as in a busy thread pool. */
+    Executor slow(Executor executor) {
+        Scenario scenario = process.simulation.scenario;
+        long mostNanos = 8 * (scenario.maxDelayNanos + scenario.maxSyncNanos);
+        return task ->
+                process.after(random.nextBoolean() ? random.nextLong(mostNanos) : 0, () -> executor.execute(task));
     }
 
     /** Runs a task that must not block at regular intervals, until the process ends. */

@@ -38,6 +38,9 @@ final class ServicePlan {
      */
     final boolean blockingBodies;
 
+    /** Whether bodies often wait for a thread, so that much can happen between the reads of a call and its commit. */
+    final boolean slowBodies;
+
     /** The time at which the cluster activates cluster version 3, or 0 if that version is active from the start. */
     final long upgradeNanos;
 
@@ -53,6 +56,7 @@ final class ServicePlan {
         lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
         blockingBodies = random.nextInt(4) == 0;
+        slowBodies = random.nextInt(3) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
         if (upgradeNanos > 0) {
@@ -73,7 +77,8 @@ final class ServicePlan {
     @Override
     public String toString() {
         return workloads + ", timeout " + timeout.toSeconds() + " s, lease " + lease.toSeconds() + " s"
-                + ", clocks within " + 2 * maxClockOffsetMillis + " ms" + (blockingBodies ? ", blocking bodies" : "")
+                + ", clocks within " + 2 * maxClockOffsetMillis + " ms" + (slowBodies ? ", slow bodies" : "")
+                + (blockingBodies ? ", blocking bodies" : "")
                 + (upgradeNanos == 0 ? "" : ", upgrade at " + upgradeNanos / MILLI + " ms");
     }
 }

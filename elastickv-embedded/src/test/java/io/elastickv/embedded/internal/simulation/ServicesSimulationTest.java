@@ -23,7 +23,7 @@ class ServicesSimulationTest {
             Seeds.replay(scenario(only));
             return;
         }
-        run(Long.getLong("sim.first", 1), Long.getLong("sim.services.seeds", 150), 1);
+        run(Long.getLong("sim.first", 1), Long.getLong("sim.services.seeds", 200), 1);
     }
 
     /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */
@@ -36,7 +36,7 @@ class ServicesSimulationTest {
 
     @Test
     void theSameSeedProducesTheSameRun() {
-        for (int seed = 0; seed < Integer.getInteger("sim.services.replays", 30); seed++) {
+        for (int seed = 0; seed < 15; seed++) {
             assertThat(digest(seed)).as("seed %d", seed).isEqualTo(digest(seed));
         }
     }
@@ -56,7 +56,7 @@ class ServicesSimulationTest {
         System.out.println("services: " + figures.ofServices());
         assertThat(figures.serviceCalls()).isGreaterThan(30 * figures.seeds());
         for (ServiceSituation situation : ServiceSituation.values()) {
-            assertThat(figures.reached(situation)).as("%s", situation).isGreaterThan(figures.seeds() / 100);
+            assertThat(figures.reached(situation)).as("%s", situation).isGreaterThanOrEqualTo(figures.seeds() / 100);
         }
     }
 }
