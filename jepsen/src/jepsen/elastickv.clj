@@ -16,17 +16,23 @@
                                        [bank :as bank]
                                        [counter :as counter]
                                        [expiry :as expiry]
+                                       [lock :as lock]
                                        [register :as register]
-                                       [set :as set]]))
+                                       [set :as set]
+                                       [transaction :as transaction]
+                                       [watch :as watch]]))
 
 (def workloads
   "Maps each workload name to a function that builds the workload from the test options."
-  {:append   append/workload
-   :bank     bank/workload
-   :counter  counter/workload
-   :expiry   expiry/workload
-   :register register/workload
-   :set      set/workload})
+  {:append      append/workload
+   :bank        bank/workload
+   :counter     counter/workload
+   :expiry      expiry/workload
+   :lock        lock/workload
+   :register    register/workload
+   :set         set/workload
+   :transaction transaction/workload
+   :watch       watch/workload})
 
 (def ^:private recovery-seconds
   "The seconds for which clients continue after the last fault. Every node and every shard must serve requests again

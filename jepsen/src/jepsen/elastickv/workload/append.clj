@@ -17,8 +17,15 @@
   [k]
   (str "{append-" (mod k slots) "}-" k))
 
-(defn- text [elements] (apply str (map #(str % " ") elements)))
-(defn- elements [text] (if text (mapv parse-long (str/split text #" ")) []))
+(defn text
+  "Returns the stored form of a list."
+  [elements]
+  (apply str (map #(str % " ") elements)))
+
+(defn elements
+  "Returns the list with the given stored form, which is nil for a key that does not exist."
+  [text]
+  (if text (mapv parse-long (str/split text #" ")) []))
 
 (defn- run-steps
   "Applies a transaction's steps to a map of lists. Returns the steps with their read results, and the resulting lists."
@@ -42,9 +49,9 @@
                                             (into {} (for [k changed] [(id-of k) (text (get after k))]))))
       done)))
 
-(defn- step-through!
-  "Runs a single-step transaction as one Redis command."
-  [connection [f k value :as step]]
+(defn step-through!
+  "Runs a single-step transaction as one Redis command. `id-of` returns the key of a list."
+  [connection id-of [f k value :as step]]
   (let [id (id-of k)]
     (case f
       :r      [f k (elements (c/redis connection (fn [^Jedis jedis] (.get jedis ^String id))))]
@@ -59,7 +66,7 @@
     (c/complete op #{}
       #(if-let [done (if (next steps)
                        (transact! test steps)
-                       [(step-through! connection (first steps))])]
+                       [(step-through! connection id-of (first steps))])]
          (assoc op :type :ok :value done)
          (assoc op :type :fail :error :conflict))))
   (teardown! [_ _])

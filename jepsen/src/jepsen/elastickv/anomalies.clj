@@ -1,0 +1,117 @@
+(ns jepsen.elastickv.anomalies
+  "Finds anomalies in the histories of the lock and watch workloads. A history is a sequence of operation maps. This
+  namespace depends only on Clojure, so its tests also run where Jepsen is not available.")
+
+(defn- calls
+  "Returns the completions of the client operations, each with the time of its invocation as :began. An invocation
+  without a completion is returned with the type :info."
+  [history]
+  (let [[open done] (reduce (fn [[open done] {:keys [process type] :as op}]
+                              (let [call (select-keys op [:process :type :f :value :time])]
+                                (cond
+                                  (not (integer? process)) [open done]
+                                  (= :invoke type)         [(assoc open process call) done]
+                                  :else                    [(dissoc open process)
+                                                            (conj done (assoc call :began (:time (open process))))])))
+                            [{} []]
+                            history)]
+    (into done (map #(assoc % :type :info :began (:time %))) (vals open))))
+
+(defn- matching
+  [calls types fs]
+  (filter #(and (types (:type %)) (fs (:f %))) calls))
+
+(defn- overtaken
+  "Returns a pair [earlier later] for each call in `laters` that began after a call in `earliers` with a higher rank had
+  completed."
+  [rank earliers laters]
+  (let [higher  #(if (and %1 (< (rank %2) (rank %1))) %1 %2)
+        by-time (sort-by :time earliers)
+        highest (into (sorted-map) (map vector (map :time by-time) (rest (reductions higher nil by-time))))]
+    (for [later laters
+          :let  [[_ earlier] (first (rsubseq highest < (:began later)))]
+          :when (and earlier (< (rank later) (rank earlier)))]
+      [earlier later])))
+
+(defn- duplicates
+  [values]
+  (for [[value n] (frequencies values) :when (< 1 n)] value))
+
+(defn- verdict
+  "Returns a checker's result with a few examples of each kind of anomaly. A history without anomalies is valid only if
+  it is `conclusive?`."
+  [conclusive? anomalies]
+  (let [found (into (sorted-map) (for [[kind examples] anomalies :when (seq examples)] [kind (vec (take 5 examples))]))]
+    {:valid?    (cond (seq found) false, conclusive? true, :else :unknown)
+     :anomalies found}))
+
+(defn check-lock
+  "Checks the history of one fenced mutex. A successful :acquire has the value {:token t}. A successful :write has the
+  value {:token t :count n}, which means that the holder of token t read n - 1 and wrote n."
+  [history]
+  (let [calls   (calls history)
+        token   (comp :token :value)
+        counted (comp :count :value)
+        grants  (matching calls #{:ok} #{:acquire})
+        writes  (sort-by counted (matching calls #{:ok} #{:write}))
+        unknown (count (matching calls #{:info} #{:write}))]
+    (assoc (verdict (seq writes)
+                    {:token-granted-twice (duplicates (map token grants))
+                     :token-decreased     (overtaken token grants grants)
+                     :stale-write         (overtaken token grants writes)
+                     :lost-update         (duplicates (map counted writes))
+                     :writes-out-of-order (filter (fn [[a b]] (> (token a) (token b))) (partition 2 1 writes))
+                     :refused-but-applied (filter #(> (counted %) (+ (count writes) unknown)) writes)})
+           :grants (count grants)
+           :writes (count writes))))
+
+(defn- streams
+  "Returns a map from each watcher to its events before the first reset. A reset is a legal gap."
+  [watches]
+  (update-vals (group-by (comp :watcher :value) watches)
+               (fn [watches] (take-while #(not= :reset %) (mapcat (comp :events :value) watches)))))
+
+(defn- key-anomalies
+  "Returns the anomalies in the events of one key. `seen` maps each watcher to its events, and `complete` is the set of
+  watchers that must have received every write."
+  [k writes seen complete]
+  (let [value    (comp second :value)
+        longest  (apply max-key count [] (vals seen))
+        position (zipmap (map :value longest) (range))
+        possible (set (map value (matching writes #{:ok :info} #{:write})))
+        acked    (matching writes #{:ok} #{:write})
+        ordered  (filter (comp position value) acked)]
+    {:watchers-disagree (for [[watcher events] seen
+                              :let  [[own other] (first (remove #(apply = %) (map vector events longest)))]
+                              :when own]
+                          {:watcher watcher :saw own :another-saw other})
+     :delivered-twice   (for [twice (duplicates (map :value longest))] [k twice])
+     :version-decreased (filter (fn [[a b]] (>= (:version a) (:version b))) (partition 2 1 longest))
+     :never-written     (remove (comp possible :value) longest)
+     :out-of-order      (overtaken (comp position value) ordered ordered)
+     :missed            (for [watcher complete
+                              :let    [received (set (map :value (seen watcher)))]
+                              write   acked
+                              :when   (not (received (value write)))]
+                          {:watcher watcher :write write})}))
+
+(defn check-watch
+  "Checks that all watchers see the same changes of each key, in the order of the writes and without gaps. A :write has
+  the value [key unique-value]. A successful :watch or :catch-up has the value {:watcher w :events events}, where an
+  event is :reset or {:key k :value v :version n}. A :catch-up begins after all writes have completed."
+  [history]
+  (let [calls    (calls history)
+        watches  (matching calls #{:ok} #{:watch :catch-up})
+        writes   (group-by (comp first :value) (matching calls #{:ok :fail :info} #{:write}))
+        watchers #(set (map (comp :watcher :value) %))
+        reset    (watchers (filter #(some #{:reset} (:events (:value %))) watches))
+        complete (remove reset (watchers (matching calls #{:ok} #{:catch-up})))
+        streams  (update-vals (streams watches) #(group-by :key %))
+        all-keys (distinct (concat (keys writes) (mapcat keys (vals streams))))]
+    (assoc (verdict (and (seq (matching calls #{:ok} #{:write})) (seq complete) (= (count complete) (count streams)))
+                    (apply merge-with concat
+                           (for [k all-keys]
+                             (key-anomalies k (writes k) (update-vals streams #(get % k [])) complete))))
+           :watchers  (count streams)
+           :caught-up (count complete)
+           :reset     (count reset))))
