@@ -37,7 +37,7 @@ public final class TransactionWorkload extends Workload {
 
     public TransactionWorkload(List<ElastickvNode> nodes, long seed) {
         super(nodes, seed);
-        repeat(2, (node, random) -> transact(node.store(), keys(random, 3), random.nextInt(1, 4)));
+        repeat(4, (node, random) -> transact(node.store(), keys(random, 3), random.nextInt(1, 4)));
         repeat(2, (node, random) -> transactDeclared(node.store(), keys(random, 3), random));
         repeat(1, (node, random) -> {
             if (random.nextInt(10) == 0) {
