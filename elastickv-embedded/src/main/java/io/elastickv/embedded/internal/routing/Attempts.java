@@ -1,11 +1,8 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.api.Bytes;
-import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryCodec;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ResultCodec;
@@ -19,7 +16,6 @@ import io.elastickv.embedded.internal.transport.NodeRpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,9 +27,6 @@ import org.slf4j.LoggerFactory;
 final class Attempts {
 
     private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
-
-    /** An unreachable leader is still tried at this interval, because its connection may only be new. */
-    private static final int ATTEMPTS_PER_SILENT_LEADER = 4;
 
     /** Calls other nodes, as {@link NodeRpc} does. */
     interface Calls {
@@ -69,6 +62,9 @@ final class Attempts {
 
         /** Called if the leader has not proposed the command because the command's transaction has to yield. */
         void onConflict(ShardOperation.Write write, int attempt, Blocker blocker);
+
+        /** Returns whether the operation is still at this shard, and has neither ended nor begun another attempt. */
+        boolean isCurrent(ShardOperation operation, int attempt);
     }
 
     private final String self;
@@ -77,9 +73,8 @@ final class Attempts {
     private final Calls calls;
     private final Routes routes;
     private final Outcomes outcomes;
+    private final ReplicaChooser replicas;
     private volatile @Nullable ShardEndpoint local;
-    private @Nullable String lastTarget;
-    private @Nullable String lastReader;
 
     Attempts(
             String self,
@@ -95,6 +90,7 @@ final class Attempts {
         this.calls = calls;
         this.routes = routes;
         this.outcomes = outcomes;
+        this.replicas = new ReplicaChooser(self, route, calls);
         this.local = local;
     }
 
@@ -110,7 +106,7 @@ final class Attempts {
 
     /** Returns the node that was tried last, for error messages. */
     String lastAsked() {
-        return lastTarget == null ? self : lastTarget;
+        return replicas.lastAsked();
     }
 
     /**
@@ -160,7 +156,7 @@ final class Attempts {
         if (endpoint != null) {
             endpoint.group().wake();
         }
-        String target = leaderOrNext(leader, write);
+        String target = replicas.leaderOrNext(leader, write);
         // If no leader is known, the target should name the leader instead of relaying, so that later commands go
         // there.
         boolean relayed = leader != null && !target.equals(leader);
@@ -197,7 +193,9 @@ final class Attempts {
         boolean serves = endpoint != null
                 && !endpoint.group().status().failed()
                 && !endpoint.group().status().stateLost(); // The replica is waiting for a snapshot.
-        String reader = read.atLeader ? reachableLeader() : read.attemptsHere == 1 ? preferredReader(read) : null;
+        String reader = read.atLeader
+                ? replicas.reachableLeader()
+                : read.attemptsHere == 1 ? replicas.preferredReader(read) : null;
         read.asked = null;
         boolean here = reader == null ? read.anyStaleness() || !bypassesLocalReplica(read) : reader.equals(self);
         if (endpoint != null && serves && here) {
@@ -230,7 +228,7 @@ final class Attempts {
             target = reader;
             read.asked = read.atLeader ? target : null;
         } else {
-            target = leaderOrNext(leader, read);
+            target = replicas.leaderOrNext(leader, read);
             read.asked = target;
         }
         byte[] request = RouterProtocol.request(
@@ -283,35 +281,13 @@ final class Attempts {
     }
 
     private void failed(ShardOperation operation, int attempt, String problem) {
-        if (operation.holder == outcomes && operation.currentAttempt == attempt) {
+        if (outcomes.isCurrent(operation, attempt)) {
             operation.lastProblem = problem;
         }
     }
 
     private static int slotOf(ShardOperation operation) {
         return operation.slot == ShardOperation.NO_SLOT ? RouterProtocol.NO_SLOT : operation.slot;
-    }
-
-    /** A long poll waits at the leader, because the followers of a quiet shard learn of a commit much later. */
-    private @Nullable String preferredReader(ShardOperation.Read read) {
-        return LongPoll.mayWait(read.query) ? reachableLeader() : readerOfRelieved(read);
-    }
-
-    private @Nullable String reachableLeader() {
-        String leader = route.leader();
-        return leader != null && (leader.equals(self) || calls.reaches(leader)) ? leader : null;
-    }
-
-    private @Nullable String readerOfRelieved(ShardOperation.Read read) {
-        Set<Bytes> relieved = route.relieved();
-        if (relieved.isEmpty()
-                || read.maxStalenessNanos != 0
-                || !(read.query instanceof Query.Get get)
-                || !relieved.contains(UnsafeBytes.wrap(get.key()))) {
-            return null;
-        }
-        lastReader = route.replicaAfter(lastReader, node -> node.equals(self) || calls.reaches(node));
-        return lastReader; // Null selects the replica as for any other key.
     }
 
     private boolean freshEnough(ShardOperation.Read read, ShardEndpoint endpoint) {
@@ -328,37 +304,6 @@ final class Attempts {
         } else {
             loop.execute(task);
         }
-    }
-
-    /** Returns the leader, unless the leader is unreachable and another replica may know its successor. */
-    private String leaderOrNext(@Nullable String leader, ShardOperation operation) {
-        if (leader == null || leader.equals(self)) {
-            return nextTarget();
-        }
-        if (calls.reaches(leader) || operation.attemptsHere % ATTEMPTS_PER_SILENT_LEADER == 0) {
-            return leader;
-        }
-        String next = nextTarget();
-        return calls.reaches(next) ? next : leader;
-    }
-
-    /** Returns the next reachable replica, or simply the next replica if none is reachable. */
-    private String nextTarget() {
-        String first = nextAfter(lastTarget);
-        String next = first;
-        while (next != null && !calls.reaches(next)) {
-            next = nextAfter(next);
-            if (next == null || next.equals(first)) {
-                break;
-            }
-        }
-        lastTarget = next == null ? self : next;
-        return lastTarget;
-    }
-
-    private @Nullable String nextAfter(@Nullable String node) {
-        String next = route.replicaAfter(node);
-        return next == null || next.equals(self) ? route.replicaAfter(next) : next;
     }
 
     private void forgetLeader(String node) {

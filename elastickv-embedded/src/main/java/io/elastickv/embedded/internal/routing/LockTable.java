@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * conflicting predecessors waits for the last of them, so the waiters of a key form a chain, and an event wakes only
  * the head of the chain.
  *
- * <p>The queue is in arrival order, except that a lock request counts as having arrived when its transaction began.
- * Otherwise a transaction would hold its locks in one shard while it waits at the back of the next shard's queue.
- *
  * <p>The table is not replicated, and only determines when a command is proposed. The state machine still rejects a
  * command that conflicts with an intent, so losing the table costs only time. Must be used on the shard's event loop.
  */
@@ -55,11 +52,7 @@ final class LockTable {
     private final Leader leader;
     private final long maxBytes;
     private final Conflicts conflicts = new Conflicts();
-
-    /** All requests by sequence number. */
-    private final NavigableMap<Long, LockRequest> requests = new TreeMap<>();
-
-    private final Map<Long, LockRequest> byTicket = new HashMap<>();
+    private final QueueOrder requests;
 
     /** The requests that need a decision, by sequence number. */
     private final NavigableMap<Long, LockRequest> undecided = new TreeMap<>();
@@ -70,9 +63,6 @@ final class LockTable {
     private final Map<TransactionId, Set<LockRequest>> withdrawable = new HashMap<>();
 
     private final NavigableSet<LockRequest> timers = new TreeSet<>(LockTable::byDueTime);
-    private final long originNanos;
-    private long lastArrival;
-    private long nextTicket = 1;
     private long bytes;
     private boolean deciding;
 
@@ -80,7 +70,7 @@ final class LockTable {
     LockTable(Leader leader, long maxBytes) {
         this.leader = leader;
         this.maxBytes = maxBytes;
-        this.originNanos = leader.nowNanos();
+        this.requests = new QueueOrder(leader.nowNanos());
     }
 
     private static int byDueTime(LockRequest first, LockRequest second) {
@@ -95,7 +85,7 @@ final class LockTable {
 
     /** Returns the number of requests that are waiting, including those that are between two attempts. */
     int waiting() {
-        return (int) requests.values().stream().filter(this::isWaiting).count();
+        return (int) requests.all().stream().filter(this::isWaiting).count();
     }
 
     private boolean isWaiting(LockRequest request) {
@@ -109,7 +99,7 @@ final class LockTable {
     Set<TransactionId> blockingTransactions() {
         Set<TransactionId> blocking = new HashSet<>();
         long nowMillis = leader.nowMillis();
-        for (LockRequest request : requests.values()) {
+        for (LockRequest request : requests.all()) {
             if (isWaiting(request) && request.kind != Kind.PREPARE && request.kind != Kind.COMMIT) {
                 leader.intents()
                         .blockers(request.footprint, nowMillis)
@@ -178,7 +168,7 @@ final class LockTable {
 
     /** Gives up the place that is being kept for a request's next attempt, if there is such a place. */
     void leave(long ticket) {
-        LockRequest request = byTicket.get(ticket);
+        LockRequest request = requests.find(ticket);
         if (request != null && isBetweenAttempts(request)) {
             remove(request);
         }
@@ -206,8 +196,8 @@ final class LockTable {
      * @param firstTicket a lower bound for future tickets, which keeps the tickets of different leaders apart
      */
     void reset(long firstTicket) {
-        nextTicket = Math.max(nextTicket, firstTicket);
-        List<LockRequest> dropped = List.copyOf(requests.values());
+        requests.skipTicketsBelow(firstTicket);
+        List<LockRequest> dropped = List.copyOf(requests.all());
         dropped.forEach(this::discard);
         intentWaiters.clear();
         for (LockRequest request : dropped) {
@@ -240,32 +230,15 @@ final class LockTable {
 
     private void enter(LockRequest request) {
         long now = leader.nowNanos();
-        LockRequest previous =
-                request.terms.ticket() == WaitTerms.NO_TICKET ? null : byTicket.get(request.terms.ticket());
+        request.answerByNanos = now + TimeUnit.MILLISECONDS.toNanos(request.terms.waitMillis());
+        LockRequest previous = requests.find(request.terms.ticket());
         if (previous != null && isBetweenAttempts(previous)) {
             discard(previous);
-            request.ticket = previous.ticket;
-            request.sequence = previous.sequence;
-            request.arrivalNanos = previous.arrivalNanos;
             request.hasWaited = true;
+            requests.addInPlaceOf(request, previous);
         } else {
-            request.ticket = nextTicket++;
-            request.sequence = newSequence(now, request.ageNanos);
-            request.arrivalNanos = now;
+            requests.add(request, now);
         }
-        request.answerByNanos = now + TimeUnit.MILLISECONDS.toNanos(request.terms.waitMillis());
-        requests.put(request.sequence, request);
-        byTicket.put(request.ticket, request);
-    }
-
-    private long newSequence(long nowNanos, long ageNanos) {
-        long sequence = Math.max(lastArrival + 1, nowNanos - originNanos);
-        lastArrival = sequence;
-        sequence -= ageNanos;
-        while (requests.containsKey(sequence)) {
-            sequence--;
-        }
-        return sequence;
     }
 
     private boolean isBetweenAttempts(LockRequest request) {
@@ -444,8 +417,7 @@ final class LockTable {
         }
         request.removed = true;
         stopWaiting(request);
-        requests.remove(request.sequence);
-        byTicket.remove(request.ticket);
+        requests.remove(request);
         undecided.remove(request.sequence);
         stopBeingWithdrawable(request);
         conflicts.remove(request);

@@ -3,23 +3,13 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.InvalidRequestException.Reason;
-import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.command.Blocker;
-import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
-import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.command.RangeQuery;
-import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends this node's operations to one shard, and retries them until they have a result. The client runs on the event
@@ -30,19 +20,10 @@ import org.slf4j.LoggerFactory;
  * command stays in the session's window until it ends, so that no other command acknowledges it. A command that has
  * certainly not been applied gets a new number at the new shard.
  */
-final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
+final class ShardClient implements EventLoop.Ticker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ShardClient.class);
     private static final byte[] NO_ENVELOPE = {};
     private static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
-
-    /**
-     * The pause between the attempts of a large write that waits for a lock, in which other large writes can be sent.
-     */
-    private static final long LARGE_WRITE_PAUSE_NANOS = 20_000_000L;
-
-    /** After this many failed attempts to reach the leader, a transaction continues without its key locks. */
-    private static final int KEY_LOCK_ATTEMPTS = 6;
 
     private final String self;
     private final ShardRoute route;
@@ -73,10 +54,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         this.admission = admission;
         this.routes = routes;
         this.backoff = backoff;
-        this.attempts = new Attempts(self, route, loop, calls, routes, this, local);
+        this.failures = new Failures(self, route);
+        this.attempts =
+                new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, backoff), local);
         this.pending = new PendingOperations(loop, this);
         this.session = new ClientSession(self, route, loop, this);
-        this.failures = new Failures(self, route);
     }
 
     EventLoop loop() {
@@ -95,6 +77,11 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
     /** Returns this node's session at the shard. Only the event loop may use the session. */
     ClientSession session() {
         return session;
+    }
+
+    /** Returns the node that was tried last, for error messages. */
+    String lastAsked() {
+        return attempts.lastAsked();
     }
 
     boolean isClosed() {
@@ -179,9 +166,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         }
     }
 
-    // ---- operations whose slot has moved
-
-    private ShardClient ownerOf(ShardOperation operation) {
+    ShardClient ownerOf(ShardOperation operation) {
         if (operation.slot == ShardOperation.NO_SLOT) {
             return this;
         }
@@ -190,7 +175,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         return owner == null ? this : owner;
     }
 
-    private static boolean isDivided(ShardOperation operation) {
+    static boolean isDivided(ShardOperation operation) {
         return operation instanceof ShardOperation.Read read && read.dividedBy != null;
     }
 
@@ -218,7 +203,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         leaveIfDone();
     }
 
-    private void onWrongShard(ShardOperation operation) {
+    void onWrongShard(ShardOperation operation) {
         if (isDivided(operation)) {
             if (routes.table() != ((ShardOperation.Read) operation).dividedBy) {
                 divideAgain((ShardOperation.Read) operation);
@@ -286,195 +271,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         return left;
     }
 
-    // ---- answers
-
-    @Override
-    public void onWriteAnswer(
-            ShardOperation.Write write,
-            int attempt,
-            Status status,
-            @Nullable String hint,
-            @Nullable CommandResult result) {
-        if (write.holder != this) {
-            return; // The command has moved to another shard, which treats this attempt as unknown.
-        }
-        if (status == Status.UNKNOWN) {
-            write.maybeApplied = true;
-        }
-        boolean misses = result instanceof CommandResult.WrongShard && write.slot != ShardOperation.NO_SLOT;
-        if (write.done || (attempt != write.currentAttempt && (result == null || misses))) {
-            return;
-        }
-        write.attemptPending = false;
-        if (misses || status == Status.WRONG_SHARD) {
-            onWrongShard(write);
-        } else if (result == null) {
-            retry(write, status, hint);
-        } else if (result instanceof CommandResult.SessionUnknown) {
-            onSessionUnknown(write);
-        } else if (result instanceof CommandResult.OutcomeForgotten) {
-            finish(write);
-            write.fail(new OutcomeUnknownException(
-                    failures.where() + ": the write was retried, but the shard has discarded its result;"
-                            + " read the data to find out whether the write took effect"));
-        } else {
-            finish(write);
-            succeed(write, write.completion, result);
-        }
-    }
-
-    @Override
-    public void onStillWaiting(ShardOperation operation, int attempt, long ticket) {
-        if (!isStillAt(operation, attempt)) {
-            return;
-        }
-        operation.attemptPending = false;
-        operation.attemptsHere = 0;
-        operation.ticket = ticket;
-        failures.note(operation, Status.WAITING, attempts.lastAsked());
-        if (ticket == WaitTerms.NO_TICKET) {
-            // Another attempt might not be answered before the deadline, which would make the outcome unknown.
-            retryIn(operation, operation.deadlineNanos - loop.nowNanos());
-        } else {
-            boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
-            retryIn(operation, large ? LARGE_WRITE_PAUSE_NANOS : 0);
-        }
-    }
-
-    @Override
-    public void onConflict(ShardOperation.Write write, int attempt, Blocker blocker) {
-        if (!isStillAt(write, attempt)) {
-            return;
-        }
-        write.attemptPending = false;
-        if (write.maybeApplied) {
-            write.needsResultFromLog = true;
-            attempt(write);
-        } else {
-            finish(write);
-            succeed(write, write.completion, new CommandResult.Blocked(blocker));
-        }
-    }
-
-    /** Handles the answer that the shard does not know the command's session. */
-    private void onSessionUnknown(ShardOperation.Write write) {
-        session.unknown(write.sessionId);
-        if (write.maybeApplied) {
-            // An earlier attempt may have taken effect before the session was forgotten.
-            finish(write);
-            write.fail(new OutcomeUnknownException(
-                    failures.where() + ": the client session expired while the write was being retried;"
-                            + " read the data to find out whether the write took effect"));
-        } else {
-            session.giveBack(write);
-            attempt(write);
-        }
-        session.admitWaiting();
-    }
-
-    @Override
-    public void onReadAnswer(
-            ShardOperation.Read read, int attempt, Status status, @Nullable String hint, @Nullable QueryResult result) {
-        if (read.holder != this || read.done || (attempt != read.currentAttempt && result == null)) {
-            return;
-        }
-        boolean misses = status == Status.WRONG_SHARD
-                || (result instanceof QueryResult.WrongShard
-                        && (read.slot != ShardOperation.NO_SLOT || isDivided(read)));
-        if (misses && attempt != read.currentAttempt) {
-            return;
-        }
-        read.attemptPending = false;
-        if (misses) {
-            onWrongShard(read);
-        } else if (result == null && read.query instanceof KeyLockQuery && read.attemptsHere >= KEY_LOCK_ATTEMPTS) {
-            finish(read);
-            succeed(read, read.completion, new QueryResult.Locked(true, true));
-        } else if (result == null) {
-            retry(read, status, hint);
-        } else if (result instanceof QueryResult.Blocked && !read.atLeader) {
-            read.atLeader = true;
-            attempt(read);
-        } else if (result instanceof QueryResult.NeedsTime needsTime) {
-            advanceTime(read, needsTime.millis());
-        } else {
-            finish(read);
-            succeed(read, read.completion, result);
-        }
-    }
-
-    /**
-     * Delivers a result. If that fails, for example for lack of memory, the operation fails so that its caller does not
-     * wait forever.
-     */
-    private <T> void succeed(ShardOperation operation, Completion<T> completion, T result) {
-        try {
-            completion.success(result);
-        } catch (RuntimeException | Error e) {
-            LOG.error("{}: could not deliver a result to the caller", failures.where(), e);
-            operation.fail(Failures.of(
-                    operation instanceof ShardOperation.Write,
-                    failures.where() + ": could not deliver the result to the caller: " + e));
-        }
-    }
-
-    /**
-     * Records an expiry in the log and then repeats the query. The query has found a key that has expired by the
-     * leader's clock but not by the log time. Without the log entry, a replica with a slower clock could still return
-     * the key later.
-     */
-    private void advanceTime(ShardOperation.Read read, long millis) {
-        int asked = read.currentAttempt;
-        take(new ShardOperation.Write(
-                ShardOperation.NO_SLOT,
-                new Command.AdvanceTime(millis),
-                loop.nowNanos(),
-                read.deadlineNanos,
-                new Completion<>() {
-                    @Override
-                    public void success(CommandResult result) {
-                        if (isStillAt(read, asked)) {
-                            if (read.query instanceof RangeQuery.InSlot range) {
-                                read.query = range.asOf(millis);
-                            } else if (read.query instanceof TransactionQuery.Read snapshot) {
-                                read.query = snapshot.asOf(millis);
-                            }
-                            attempt(read);
-                        }
-                    }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        if (isStillAt(read, asked)) {
-                            finish(read);
-                            read.fail(new UnavailableException(failures.where()
-                                    + ": the read found an expired key, but could not record the expiry in the log: "
-                                    + failure.getMessage()));
-                        }
-                    }
-                }));
-    }
-
-    private boolean isStillAt(ShardOperation operation, int attempt) {
-        return operation.holder == this && !operation.done && operation.currentAttempt == attempt;
-    }
-
-    private void retry(ShardOperation operation, Status status, @Nullable String hint) {
-        failures.note(operation, status, attempts.lastAsked());
-        String leader = route.leader();
-        // Retry immediately only if another node has named the leader. An overloaded leader names itself.
-        boolean better = (status == Status.NOT_LEADER || status == Status.NOT_HERE)
-                && hint != null
-                && hint.equals(leader)
-                && operation.attemptsHere <= 3;
-        if (better || ownerOf(operation) != this) {
-            attempt(operation);
-        } else {
-            retryIn(operation, backoff.afterAttempt(operation.attemptsHere, operation.overloaded));
-        }
-    }
-
-    private void retryIn(ShardOperation operation, long nanos) {
+    void retryIn(ShardOperation operation, long nanos) {
         if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             if (write.home == session && !write.maybeApplied) {
@@ -485,7 +282,7 @@ final class ShardClient implements EventLoop.Ticker, Attempts.Outcomes {
         pending.retryIn(operation, nanos);
     }
 
-    private void finish(ShardOperation operation) {
+    void finish(ShardOperation operation) {
         operation.done = true;
         admission.release(operation);
         pending.remove(operation);
