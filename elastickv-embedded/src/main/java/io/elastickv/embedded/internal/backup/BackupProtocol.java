@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The argument is the time at
- *       which the export started, in milliseconds since 1970, or {@link #AWAIT_TURN}. The response has the same layout
- *       as for <i>freeze</i>. A node of cluster version 2 sends 0 as the export and the argument, and ignores both.
+ *       which the export started, in milliseconds since 1970, {@link Long#MAX_VALUE} if the export lets all others go
+ *       first, or {@link #AWAIT_TURN}. The response has the same layout as for <i>freeze</i>. A node of cluster version
+ *       2 sends 0 as the export and the argument, and ignores both.
  *   <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.

@@ -95,6 +95,12 @@ final class CutTaker {
     private long leaderWaitNanos;
 
     /**
+     * The time from which this export lets all others go first, because only a quarter of its time is left. Otherwise,
+     * when more exports wait than can be served, each would start just before its timeout, and none would finish.
+     */
+    private long lateNanos;
+
+    /**
      * Creates an instance that takes a consistent snapshot of the cluster's current shards.
      *
      * @param present supplies all shards that this node knows; called before each attempt
@@ -120,6 +126,7 @@ final class CutTaker {
     Cut take(long leadersDeadlineNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
         leadersNanos = leadersDeadlineNanos;
         leaderWaitNanos = leadersDeadlineNanos - System.nanoTime();
+        lateNanos = deadlineNanos - (deadlineNanos - System.nanoTime()) / 4;
         long freezeMillis = FIRST_FREEZE_MILLIS;
         for (int failures = 0; failures < ATTEMPTS; ) {
             Cut cut = attemptInTurn(freezeMillis, deadlineNanos);
@@ -156,7 +163,7 @@ final class CutTaker {
         try {
             return attemptInTurn(export, freezeMillis, deadlineNanos);
         } finally {
-            // An export that times out is the oldest one, so its reservations would keep all others waiting.
+            // Reservations that are left behind would keep other exports and the checkpoints waiting.
             endPrepared(export);
         }
     }
@@ -216,11 +223,13 @@ final class CutTaker {
     /** Polls the shards until each has a leader with a majority and is ready for the export. Returns the leaders. */
     private Map<ShardRoute, String> awaitLeaders(long export, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
+        boolean wasOnlyBusy = false;
         while (true) {
             Map<ShardRoute, CompletableFuture<Outcome<Standing>>> asked = new LinkedHashMap<>();
             Map<ShardRoute, String> leaders = new LinkedHashMap<>();
             List<String> missing = new ArrayList<>();
             boolean onlyBusy = true;
+            long rank = System.nanoTime() - lateNanos < 0 ? startMillis : Long.MAX_VALUE;
             for (ShardRoute shard : present.get()) {
                 String leader = shard.leader();
                 if (leader == null) {
@@ -234,7 +243,7 @@ final class CutTaker {
                             calls.ask(
                                     leader,
                                     RpcMethods.BACKUP_PREPARE,
-                                    new Request(export, shard.id(), startMillis, prefix),
+                                    new Request(export, shard.id(), rank, prefix),
                                     remaining(deadlineNanos),
                                     BackupProtocol::standing));
                 }
@@ -255,6 +264,11 @@ final class CutTaker {
             if (missing.isEmpty()) {
                 return leaders;
             }
+            if (wasOnlyBusy && System.nanoTime() - deadlineNanos >= 0) {
+                // The deadline may have cut off the last requests, so the previous round names the real cause.
+                throw new ExportFailedException(problem);
+            }
+            wasOnlyBusy = onlyBusy;
             problem = String.join("; ", missing);
             if (System.nanoTime() - (onlyBusy ? deadlineNanos : leadersNanos) >= 0) {
                 throw new ExportFailedException(

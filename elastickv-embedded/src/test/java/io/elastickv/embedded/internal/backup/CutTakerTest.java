@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
@@ -17,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -206,6 +208,32 @@ class CutTakerTest {
                 : granted(request);
         assertThatThrownBy(this::take).hasMessageContaining("an earlier backup or scan");
         assertThat(asked).endsWith("end 0 at n0", "end 1 at n1", "end 2 at n2");
+    }
+
+    @Test
+    void anExportWithLittleTimeLeftLetsTheOthersGoFirst() {
+        Set<Long> ranks = new LinkedHashSet<>();
+        leaders = (node, method, request) -> {
+            ranks.add(request.argument());
+            return BackupProtocol.encode(new Refusal(1, node, "an earlier backup or scan is using the shard"));
+        };
+        assertThatThrownBy(this::take).isInstanceOf(ExportFailedException.class);
+        assertThat(ranks).containsExactly(1L, Long.MAX_VALUE);
+    }
+
+    @Test
+    void requestsThatTheDeadlineCutsOffAreNotBlamedOnTheLeaders() {
+        long pastDeadline = System.nanoTime() + 2 * SECOND;
+        leaders = (node, method, request) -> {
+            if (paused == 0) {
+                return BackupProtocol.encode(new Refusal(1, node, "an earlier backup or scan is using the shard"));
+            }
+            await().until(() -> System.nanoTime() - pastDeadline >= 0);
+            return null;
+        };
+        assertThatThrownBy(this::take)
+                .hasMessageContaining("an earlier backup or scan")
+                .hasMessageNotContaining("majority");
     }
 
     @Test
