@@ -57,8 +57,17 @@ final class Acquisition {
     }
 
     private void attempt() {
+        try {
+            tickets.checkRoom();
+        } catch (OverloadedException e) {
+            fail(e);
+            return;
+        }
+        // A call that is prepared to wait does not time out while the shard answers the node's earlier requests.
+        long timeoutNanos = store.timeout().toNanos();
         long joinByNanos = store.deadlineNanos();
-        tickets.requests.submit(wanted.slot(), () -> send(joinByNanos));
+        tickets.requests.submit(
+                wanted.slot(), progressNanos -> send(waitNanos > 0 ? progressNanos + timeoutNanos : joinByNanos));
     }
 
     private CompletableFuture<?> send(long joinByNanos) {
@@ -69,8 +78,8 @@ final class Acquisition {
                 Futures.consume(sent.answered, answer -> answered(sent, answer), this::requestFailed);
                 return sent.answered;
             }
-        } catch (UnavailableException | OverloadedException e) {
-            fail(e);
+        } catch (UnavailableException e) {
+            requestFailed(e);
         }
         return CompletableFuture.completedFuture(false);
     }

@@ -54,12 +54,12 @@ record Grants(Store store, Tickets tickets) {
     }
 
     CompletableFuture<EphemeralEntry> putEphemeralAsync(Bytes key, Bytes value, Duration lease) {
-        CompletableFuture<Claim> sent = send(key, value, lease);
+        CompletableFuture<Claim> sent = send(key, value, lease, false);
         return handOver(entryOf(key, sent), store::callback, () -> discard(sent));
     }
 
     EphemeralEntry putEphemeral(Bytes key, Bytes value, Duration lease) {
-        CompletableFuture<Claim> sent = send(key, value, lease);
+        CompletableFuture<Claim> sent = send(key, value, lease, true);
         try {
             return store.await(true, here -> entryOf(key, sent));
         } catch (RuntimeException e) {
@@ -68,13 +68,13 @@ record Grants(Store store, Tickets tickets) {
         }
     }
 
-    private CompletableFuture<Claim> send(Bytes key, Bytes value, Duration lease) {
+    private CompletableFuture<Claim> send(Bytes key, Bytes value, Duration lease, boolean patient) {
         byte[] keyBytes = ApiMapping.checkKey(key);
         byte[] valueBytes = ApiMapping.checkValue(value);
         long deadlineNanos = store.deadlineNanos();
         return SessionSupport.await(tickets.store)
-                .thenApplyAsync(
-                        active -> tickets.putEphemeral(keyBytes, valueBytes, lease, deadlineNanos),
+                .thenComposeAsync(
+                        active -> tickets.putEphemeral(keyBytes, valueBytes, lease, deadlineNanos, patient),
                         tickets.store::callback);
     }
 

@@ -27,11 +27,14 @@ import java.util.stream.Stream;
  * {@link SerialExecutor}.
  */
 final class LockSession {
-    /** Keeps tickets that expire one shortly after another from causing a renewal each. */
+    /** Keeps tickets that expire one shortly after another from causing a check of all tickets each. */
     private static final long MIN_TICK_NANOS = 10_000_000L;
+
+    private static final int MANY_TICKETS = 500;
 
     final long id;
     private final Store store;
+    private final Store urgentStore;
     private final long leaseNanos;
     private final Consumer<LockSession> onIdle;
     private final SessionPolls polls;
@@ -48,11 +51,13 @@ final class LockSession {
     /**
      * Creates a session without tickets.
      *
+     * @param urgentStore sends the renewals, whose timers and results must not wait behind a burst of other requests
      * @param onIdle receives the session when the session has no tickets left to renew
      */
-    LockSession(Store store, long leaseNanos, Consumer<LockSession> onIdle) {
+    LockSession(Store store, Store urgentStore, long leaseNanos, Consumer<LockSession> onIdle) {
         this.id = store.scheduler().randomId();
         this.store = store;
+        this.urgentStore = urgentStore;
         this.leaseNanos = leaseNanos;
         this.onIdle = onIdle;
         this.releases = new RequestWindow(store);
@@ -65,16 +70,32 @@ final class LockSession {
         /** Whether the shard has added the ticket. */
         boolean admitted;
 
+        /** Whether the latest renewal of the ticket is in flight. */
+        boolean renewing;
+
+        /** The time at which the latest renewal was sent. */
+        long renewingNanos;
+
         SessionClaim(Ticket ticket, int slot, String description) {
             super(LockSession.this.store, ticket, description);
             this.slot = slot;
+        }
+
+        /**
+         * Returns whether the next renewal should include this ticket. A renewal in flight is repeated in case its
+         * message was lost. A large renewal is repeated later, because a slow shard would only fall further behind.
+         */
+        boolean needsRenewal(long nowNanos) {
+            long repeatNanos = leaseNanos / 8 * (claims.size() < MANY_TICKETS ? 1 : 3);
+            return nowNanos - renewedNanos() >= leaseNanos / 16
+                    && (!renewing || nowNanos - renewingNanos >= repeatNanos);
         }
 
         /** Never gives up, because the session's other tickets may keep renewing the record that covers this ticket. */
         @Override
         void sendRelease() {
             long deadlineNanos = store.deadlineNanos();
-            releases.submit(slot, () -> {
+            releases.submit(slot, progressNanos -> {
                 CompletableFuture<?> sent =
                         store.until(deadlineNanos).write(new CoordinationCommand.Release(slot, id, ticket.id()));
                 Futures.consume(sent, done -> gone(), failure -> {
@@ -104,19 +125,13 @@ final class LockSession {
         return claims.size();
     }
 
-    /**
-     * Sends a command that adds a ticket to this session.
-     *
-     * @param bytes the size with which the command counts against the node's limit for requests in flight
-     */
-    Claim add(CoordinationCommand command, int bytes, long deadlineNanos, Ticket ticket, String description) {
+    /** Sends a command that adds a ticket to this session. */
+    Claim add(CoordinationCommand command, long deadlineNanos, Ticket ticket, String description) {
         SessionClaim claim = new SessionClaim(ticket, command.slot(), description);
         claims.put(ticket.id(), claim);
         tickWithin(Claim.renewalPauseNanos(leaseNanos, store.nanoTime()));
         Futures.consume(
-                store.until(deadlineNanos)
-                        .write(command.slot(), command, bytes)
-                        .thenApply(CoordinationResult.Leased.class::cast),
+                store.until(deadlineNanos).write(command).thenApply(CoordinationResult.Leased.class::cast),
                 answer -> {
                     if (answer.token() >= Ticket.WAITING && claims.containsKey(ticket.id())) {
                         claim.admitted = true;
@@ -147,7 +162,7 @@ final class LockSession {
             cancelTick.run();
             tickPending = true;
             tickNanos = dueNanos;
-            cancelTick = store.after(nanos, this::tick);
+            cancelTick = urgentStore.after(nanos, this::tick);
         }
     }
 
@@ -171,23 +186,33 @@ final class LockSession {
             if (claim.token() != 0) {
                 pauseNanos = Math.min(pauseNanos, claim.leftNanos());
             }
-            if (nowNanos - claim.renewedNanos() >= leaseNanos / 16) {
+            if (claim.needsRenewal(nowNanos)) {
+                claim.renewing = true;
+                claim.renewingNanos = nowNanos;
                 due.add(new SlotNumber(claim.slot, claim.ticket.id()));
             }
         }
         tickWithin(Math.max(MIN_TICK_NANOS, pauseNanos));
         for (List<SlotNumber> tickets : byShard(due)) {
-            Futures.consume(sendAll(tickets, this::renew), done -> {}, failure -> {
-                if (!claims.isEmpty()) {
-                    tickWithin(Claim.RETRY_NANOS);
-                }
-            });
+            Futures.consume(
+                    sendAll(tickets, this::renew),
+                    done -> renewalEnded(tickets, nowNanos, Math.max(0, nowNanos + leaseNanos / 4 - store.nanoTime())),
+                    failure -> renewalEnded(tickets, nowNanos, Claim.RETRY_NANOS));
+        }
+    }
+
+    /** Makes sure that the next renewal starts within the given pause, even if a check has skipped the tickets. */
+    private void renewalEnded(List<SlotNumber> tickets, long sentNanos, long pauseNanos) {
+        claimsOf(tickets).filter(claim -> claim.renewingNanos == sentNanos).forEach(claim -> claim.renewing = false);
+        if (!claims.isEmpty()) {
+            tickWithin(pauseNanos);
         }
     }
 
     private CompletableFuture<Integer> renew(List<SlotNumber> tickets) {
         long sentNanos = store.nanoTime();
-        return store.write(new CoordinationCommand.Renew(tickets.get(0).slot(), id, tickets))
+        return urgentStore
+                .write(new CoordinationCommand.Renew(tickets.get(0).slot(), id, tickets))
                 .thenApply(result -> {
                     CoordinationResult.Renewed renewed = (CoordinationResult.Renewed) result;
                     claimsOf(renewed.lost()).forEach(SessionClaim::gone);

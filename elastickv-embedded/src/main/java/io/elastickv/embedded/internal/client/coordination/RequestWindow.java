@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Limits the requests in flight to each shard, and starts the other requests in the order of their arrival. Without the
@@ -19,15 +18,35 @@ import java.util.function.Supplier;
 final class RequestWindow {
     private static final int MAX_IN_FLIGHT = 256;
 
+    /** A command that is ready to be sent. */
+    interface Request {
+        /**
+         * Sends the command. The request is in flight until the returned future completes.
+         *
+         * @param progressNanos the time of the submission, or the later time at which the shard last answered a request
+         *     that was ahead of this request
+         */
+        CompletableFuture<?> send(long progressNanos);
+    }
+
+    private record Submitted(Request request, long nanos) {}
+
     private static final class Lane {
-        final Queue<Supplier<CompletableFuture<?>>> waiting = new ArrayDeque<>();
+        final Queue<Submitted> waiting = new ArrayDeque<>();
         int inFlight;
+        long answeredNanos;
+
+        Lane(long nowNanos) {
+            answeredNanos = nowNanos;
+        }
     }
 
     private final Store store;
 
     /** The lanes by the first slot of their shard. */
     private final Map<Integer, Lane> lanes = new HashMap<>();
+
+    private int waiting;
 
     RequestWindow(Store store) {
         this.store = store;
@@ -41,28 +60,45 @@ final class RequestWindow {
                 .orElseGet(() -> new SlotRange(slot, slot));
     }
 
-    /** Starts a request now or later. The request is in flight until its future completes. */
-    void submit(int slot, Supplier<CompletableFuture<?>> request) {
+    /** Returns the number of requests that have not been sent yet. */
+    int waiting() {
+        return waiting;
+    }
+
+    /** Sends a request now or later. */
+    void submit(int slot, Request request) {
         int shard = shardOf(store, slot).first();
-        Lane lane = lanes.computeIfAbsent(shard, first -> new Lane());
+        long nowNanos = store.nanoTime();
+        Lane lane = lanes.computeIfAbsent(shard, first -> new Lane(nowNanos));
         if (lane.inFlight < MAX_IN_FLIGHT) {
             lane.inFlight++;
-            start(shard, lane, request);
+            start(shard, lane, request, nowNanos);
         } else {
-            lane.waiting.add(request);
+            lane.waiting.add(new Submitted(request, nowNanos));
+            waiting++;
         }
     }
 
-    private void start(int shard, Lane lane, Supplier<CompletableFuture<?>> request) {
+    private void start(int shard, Lane lane, Request request, long progressNanos) {
+        CompletableFuture<?> answer = request.send(progressNanos);
+        boolean sent = !answer.isDone();
         Futures.ignore(
-                request.get().whenCompleteAsync((result, failure) -> startNext(shard, lane), store::callback),
+                answer.whenCompleteAsync(
+                        (result, failure) -> {
+                            if (sent && failure == null) {
+                                lane.answeredNanos = store.nanoTime();
+                            }
+                            startNext(shard, lane);
+                        },
+                        store::callback),
                 "a request of the lock service");
     }
 
     private void startNext(int shard, Lane lane) {
-        Supplier<CompletableFuture<?>> next = lane.waiting.poll();
+        Submitted next = lane.waiting.poll();
         if (next != null) {
-            start(shard, lane, next);
+            waiting--;
+            start(shard, lane, next.request, lane.answeredNanos - next.nanos > 0 ? lane.answeredNanos : next.nanos);
         } else if (--lane.inFlight == 0) {
             lanes.remove(shard);
         }

@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,6 +40,12 @@ final class Tickets {
     /** Paces the requests for permits. */
     final RequestWindow requests;
 
+    /** Paces the writes of ephemeral entries, which must not delay locks when transactions block the writes. */
+    private final RequestWindow ephemeralWrites;
+
+    /** Like {@link #store}, but its timers and futures overtake the other tasks of the serial executor. */
+    private final Store urgentStore;
+
     private final String node;
     private final Map<Duration, LockSession> sessions = new LinkedHashMap<>();
     private final Set<Claim> withOwnLease = new LinkedHashSet<>();
@@ -48,7 +53,10 @@ final class Tickets {
     private volatile boolean closed;
 
     Tickets(Store store, String node) {
-        this.store = store.completingOn(new SerialExecutor());
+        SerialExecutor executor = new SerialExecutor();
+        this.store = store.completingOn(executor);
+        this.urgentStore = store.completingOn(executor::executeUrgently);
+        this.ephemeralWrites = new RequestWindow(this.store);
         this.requests = new RequestWindow(this.store);
         this.node = node;
     }
@@ -75,15 +83,19 @@ final class Tickets {
                         CoordinationAnswer.Turn.class);
     }
 
-    /** Sends a request for permits. */
+    /**
+     * Sends a request for permits.
+     *
+     * @throws UnavailableException if the node has ended or the deadline has passed
+     */
     Claim request(Wanted wanted, boolean waits, long deadlineNanos) {
-        checkRoom();
+        checkMaySend(deadlineNanos);
         if (sessionsRequired || store.isActive(ClusterVersion.THIRD)) {
             LockSession session = session(wanted.lease());
             Ticket ticket = wanted.ticket(session.nextTicketId(), node);
             CoordinationCommand acquire = new CoordinationCommand.Acquire(
                     wanted.slot(), session.id, ticket, wanted.encodedName(), waits, UnsafeBytes.array(wanted.value()));
-            return session.add(acquire, Router.ALWAYS_ADMITTED, deadlineNanos, ticket, wanted.description());
+            return session.add(acquire, deadlineNanos, ticket, wanted.description());
         }
         OwnLeaseClaim claim =
                 new OwnLeaseClaim(store, wanted.ticket(store.scheduler().randomId() | 1, node), wanted);
@@ -93,14 +105,37 @@ final class Tickets {
         return claim;
     }
 
-    /** Writes an ephemeral entry. Cluster version 3 must be active. */
-    Claim putEphemeral(byte[] key, byte[] value, Duration lease, long deadlineNanos) {
+    /**
+     * Writes an ephemeral entry. Cluster version 3 must be active. The future completes when the command has been sent.
+     *
+     * @param patient whether to wait instead of failing if the node has too many operations in flight
+     */
+    CompletableFuture<Claim> putEphemeral(
+            byte[] key, byte[] value, Duration lease, long deadlineNanos, boolean patient) {
         checkRoom();
+        checkMaySend(deadlineNanos);
+        Store admitting = (patient ? store.patient() : store).until(deadlineNanos);
+        return admitting.reserve(key.length + value.length).thenCompose(releaseCapacity -> {
+            CompletableFuture<Claim> sent = new CompletableFuture<>();
+            ephemeralWrites.submit(KeySlot.of(key), progressNanos -> {
+                try {
+                    sent.complete(sendEphemeral(key, value, lease, deadlineNanos));
+                } catch (UnavailableException e) {
+                    sent.completeExceptionally(e);
+                }
+                return sent.thenCompose(claim -> claim.answered)
+                        .whenComplete((answer, failure) -> releaseCapacity.run());
+            });
+            return sent;
+        });
+    }
+
+    private Claim sendEphemeral(byte[] key, byte[] value, Duration lease, long deadlineNanos) {
+        checkMaySend(deadlineNanos);
         LockSession session = session(lease);
         Ticket ticket = new Ticket(session.nextTicketId(), 0, 0, lease.toMillis(), node);
         return session.add(
                 new CoordinationCommand.PutEphemeral(KeySlot.of(key), session.id, ticket, key, value),
-                key.length + value.length,
                 deadlineNanos,
                 ticket,
                 "an ephemeral entry");
@@ -108,14 +143,24 @@ final class Tickets {
 
     private LockSession session(Duration lease) {
         return sessions.computeIfAbsent(
-                lease, same -> new LockSession(store, lease.toNanos(), idle -> sessions.remove(lease, idle)));
+                lease,
+                same -> new LockSession(store, urgentStore, lease.toNanos(), idle -> sessions.remove(lease, idle)));
     }
 
-    private void checkRoom() {
+    private void checkMaySend(long deadlineNanos) {
         if (hasEnded()) {
             throw new UnavailableException("node " + node + " is closed or has stopped serving");
         }
-        if (sessions.values().stream().mapToInt(LockSession::size).sum() >= MAX_TICKETS) {
+        if (deadlineNanos - store.nanoTime() <= 0) {
+            throw new UnavailableException("the request timed out on node " + node + " before it could be sent, because"
+                    + " the shard is unreachable or is busy with the node's earlier requests; retry later");
+        }
+    }
+
+    /** Throws an {@link OverloadedException} if the node may not start another request. */
+    void checkRoom() {
+        int unsent = requests.waiting() + ephemeralWrites.waiting();
+        if (unsent + sessions.values().stream().mapToInt(LockSession::size).sum() >= MAX_TICKETS) {
             throw new OverloadedException(
                     "node " + node + " has reached the limit of 100,000 held locks, waiting requests and ephemeral"
                             + " entries; release some of them or retry later",
