@@ -158,7 +158,7 @@ public interface Coordination {
 
     /**
      * Writes a value that exists only for as long as this node renews its lease. The value replaces any current value
-     * of the key. A restore from a backup leaves ephemeral values out.
+     * of the key. A backup does not contain ephemeral values.
      *
      * @param key the key
      * @param value the value

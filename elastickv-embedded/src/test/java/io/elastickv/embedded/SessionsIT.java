@@ -29,13 +29,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what lock sessions provide: many tickets, ephemeral entries, observed elections and the admin calls. */
 final class SessionsIT extends ServicesFixture {
     private static final Duration LONG_LEASE = Duration.ofHours(1);
-    private static final int MANY = 10_000;
 
     private List<LockInfo> locks(String prefix) {
         return node.admin().locks(PATIENCE).stream()
@@ -70,28 +70,38 @@ final class SessionsIT extends ServicesFixture {
     }
 
     @Test
+    void hundredsOfLocksAndWaitersSurviveASplitAndEndWithTheirNode() throws Exception {
+        holdAndAwaitAcrossASplit(600);
+    }
+
+    @Test
+    @Tag("extended")
     void tenThousandLocksAndWaitersSurviveASplitAndEndWithTheirNode() throws Exception {
-        ElastickvNode busy = cluster.startClient("busy");
+        holdAndAwaitAcrossASplit(10_000);
+    }
+
+    private void holdAndAwaitAcrossASplit(int count) throws Exception {
+        ElastickvNode busy = cluster.startClient("busy" + count);
         Coordination coordination = busy.coordination();
         List<Grant> held =
-                IntStream.range(0, MANY)
+                IntStream.range(0, count)
                         .mapToObj(i -> coordination.mutex("many/" + i).acquireAsync())
                         .toList()
                         .stream()
                         .map(CompletableFuture::join)
                         .toList();
-        Grant writer = node.coordination().semaphore("crowd", MANY).acquire(MANY);
-        List<CompletableFuture<Grant>> waiting = IntStream.range(0, MANY)
-                .mapToObj(i -> coordination.semaphore("crowd", MANY).acquireAsync())
+        Grant writer = node.coordination().semaphore("crowd", count).acquire(count);
+        List<CompletableFuture<Grant>> waiting = IntStream.range(0, count)
+                .mapToObj(i -> coordination.semaphore("crowd", count).acquireAsync())
                 .toList();
-        awaitWaiters("crowd", MANY);
+        awaitWaiters("crowd", count);
 
         int shard = cluster.shardOf(b("crowd"));
         node.admin().splitShard(shard, KeySlot.of(b("crowd")), PATIENCE);
         writer.close();
         assertThat(waiting.stream().map(grant -> grant.join().fence())).doesNotHaveDuplicates();
         node.admin().mergeShards(shard, PATIENCE);
-        assertThat(locks("many/")).hasSize(MANY);
+        assertThat(locks("many/")).hasSize(count);
         assertThat(held).allMatch(Grant::isHeld);
 
         busy.close();
@@ -173,9 +183,10 @@ final class SessionsIT extends ServicesFixture {
     }
 
     @Test
-    void aRestoreLeavesEphemeralValuesOut(@TempDir Path directory) {
+    void aRestoreLeavesEphemeralValuesOutButKeepsTheSameBytesFromAPlainWrite(@TempDir Path directory) {
         Path backup = directory.resolve("backup");
         try (EphemeralEntry ignored = client.coordination().putEphemeral(b("ephemeral"), b("v"))) {
+            client.coordination().withLease(LONG_LEASE).putEphemeral(b("lasting"), b("v"));
             node.store().put(b("lasting"), b("v"));
             node.backups().exportTo(backup, PATIENCE);
         }

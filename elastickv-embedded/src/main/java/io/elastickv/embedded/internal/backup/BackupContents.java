@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.servicestate.CommitRecord;
-import io.elastickv.embedded.internal.servicestate.EphemeralEntries;
 import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.servicestate.Leases;
 import io.elastickv.embedded.internal.servicestate.PendingWrites;
@@ -41,9 +40,6 @@ final class BackupContents {
     private final BackupInfo info;
     private final Map<Bytes, PendingWrites> unfinished = new HashMap<>();
 
-    /** The digests of the ephemeral entries, which are not restored because their sessions do not survive. */
-    private final Set<Bytes> ephemeral = new HashSet<>();
-
     /** The keys whose expiry an uncommitted transaction would change. The file contains them even if they expired. */
     private final Set<Bytes> notExtended = new HashSet<>();
 
@@ -62,8 +58,6 @@ final class BackupContents {
                 intents.add(SystemEntries.decode(value, Intent::read));
             } else if (kind == ReservedKeys.COMMIT) {
                 committed.add(SystemEntries.decode(value, CommitRecord::read).id());
-            } else if (kind == ReservedKeys.TICKET) {
-                Leases.ephemeralDigest(value).ifPresent(digest -> ephemeral.add(UnsafeBytes.wrap(digest)));
             } else if (kind == ReservedKeys.QUEUE) {
                 millisAboveTokens = Math.max(millisAboveTokens, Leases.millisAboveTokens(value));
             }
@@ -89,15 +83,11 @@ final class BackupContents {
     /**
      * Returns the key prefixes that an export must include so that the keys with {@code prefix} can be read correctly.
      * Besides {@code prefix} itself, these are the prefixes under which transactions store their prepared writes and
-     * their commits. Those records are needed to finish a transaction that was committed but only partly applied. The
-     * tickets of sessions are needed to recognize ephemeral entries.
+     * their commits. Those records are needed to finish a transaction that was committed but only partly applied.
      */
     static List<byte[]> prefixesFor(byte[] prefix) {
         return List.of(
-                prefix,
-                ReservedKeys.systemPrefix(ReservedKeys.INTENT),
-                ReservedKeys.systemPrefix(ReservedKeys.COMMIT),
-                ReservedKeys.systemPrefix(ReservedKeys.TICKET));
+                prefix, ReservedKeys.systemPrefix(ReservedKeys.INTENT), ReservedKeys.systemPrefix(ReservedKeys.COMMIT));
     }
 
     private BackupInfo read(Visitor visitor) {
@@ -129,9 +119,6 @@ final class BackupContents {
     void forEach(Visitor visitor) {
         Map<Bytes, PendingWrites> unvisited = new HashMap<>(unfinished);
         BackupInfo again = read((key, value, expiresAtMillis) -> {
-            if (!ephemeral.isEmpty() && ephemeral.contains(UnsafeBytes.wrap(EphemeralEntries.digest(key, value)))) {
-                return;
-            }
             PendingWrites writes = unfinished.get(UnsafeBytes.wrap(key));
             if (writes != null) {
                 unvisited.remove(UnsafeBytes.wrap(key));

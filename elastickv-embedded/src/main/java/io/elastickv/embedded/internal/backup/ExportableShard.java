@@ -17,10 +17,12 @@ import java.util.function.Supplier;
  *     another view is open
  * @param excerpt copies the entries of a small map; see {@link MapExcerpt#of}
  * @param keptWhenExpired returns the keys to export even if they have expired, because a transaction may extend them
+ * @param ephemeralKeys returns the keys to leave out, because their values must not outlive their lock sessions
  */
 public record ExportableShard(
         ReplicaGroup group,
         BooleanSupplier busy,
         Supplier<CapturedState> capture,
         Function<byte[], Optional<CapturedState>> excerpt,
-        Supplier<Set<ByteKey>> keptWhenExpired) {}
+        Supplier<Set<ByteKey>> keptWhenExpired,
+        Supplier<Set<ByteKey>> ephemeralKeys) {}

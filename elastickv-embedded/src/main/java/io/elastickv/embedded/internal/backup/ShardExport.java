@@ -69,6 +69,7 @@ final class ShardExport {
 
     private volatile @Nullable CapturedState capture;
     private volatile Set<ByteKey> keptWhenExpired = Set.of();
+    private volatile Set<ByteKey> ephemeralKeys = Set.of();
     private volatile boolean copied;
     private volatile boolean complete;
     private volatile long touchedNanos;
@@ -131,6 +132,7 @@ final class ShardExport {
                 isFrozen = true;
                 copied = state instanceof MapExcerpt;
                 keptWhenExpired = shard.keptWhenExpired().get();
+                ephemeralKeys = copied ? Set.of() : shard.ephemeralKeys().get();
                 capture = state;
                 reply.granted(
                         BackupProtocol.encode(new Standing(leaderTerm, index, state.logTimeMillis(), state.slots())));
@@ -238,9 +240,11 @@ final class ShardExport {
             long logTimeMillis = state.logTimeMillis();
             boolean more = state.step(
                     (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-                        boolean gone =
-                                Timed.isExpired(expiresAtMillis, logTimeMillis) && !isKept(keyIn, keyOffset, keyLength);
-                        if (gone || !isWanted(keyIn, keyOffset, keyLength)) {
+                        boolean gone = Timed.isExpired(expiresAtMillis, logTimeMillis)
+                                && !contains(keptWhenExpired, keyIn, keyOffset, keyLength);
+                        if (gone
+                                || !isWanted(keyIn, keyOffset, keyLength)
+                                || contains(ephemeralKeys, keyIn, keyOffset, keyLength)) {
                             return;
                         }
                         builder.add(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, expiresAtMillis);
@@ -270,9 +274,8 @@ final class ShardExport {
         }
     }
 
-    private boolean isKept(byte[] keyIn, int offset, int length) {
-        return !keptWhenExpired.isEmpty()
-                && keptWhenExpired.contains(new ByteKey(Arrays.copyOfRange(keyIn, offset, offset + length)));
+    private static boolean contains(Set<ByteKey> keys, byte[] keyIn, int offset, int length) {
+        return !keys.isEmpty() && keys.contains(new ByteKey(Arrays.copyOfRange(keyIn, offset, offset + length)));
     }
 
     private boolean isWanted(byte[] keyIn, int offset, int length) {

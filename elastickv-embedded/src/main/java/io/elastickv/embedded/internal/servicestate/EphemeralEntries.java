@@ -7,14 +7,15 @@ import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Ties the values of ordinary keys to lock sessions (ADR 0045). The ticket of an ephemeral entry records the version of
@@ -22,8 +23,8 @@ import java.util.function.IntConsumer;
  *
  * <p>Each {@code data} parameter applies a write to an ordinary key, unless a transaction has locked the key.
  */
-public final class EphemeralEntries {
-    private static final int DIGEST_BYTES = 16;
+final class EphemeralEntries {
+    private static final byte[] NO_VALUE = {};
 
     private final SystemEntries entries;
     private final Intents intents;
@@ -38,18 +39,14 @@ public final class EphemeralEntries {
         this.sessions = sessions;
     }
 
-    /**
-     * Returns a fingerprint of a key and its value. A backup has no versions, so a restore recognizes ephemeral entries
-     * by their fingerprints.
-     */
-    public static byte[] digest(byte[] key, byte[] value) {
-        try {
-            MessageDigest sha = MessageDigest.getInstance("SHA-256");
-            sha.update(sha.digest(key));
-            return Arrays.copyOf(sha.digest(value), DIGEST_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java runtime does not provide SHA-256", e);
-        }
+    /** Returns the keys whose current values are ephemeral. */
+    Set<ByteKey> keys() {
+        return Stream.concat(
+                        sessions.tickets().filter(ticket -> ticket.state() == State.EPHEMERAL),
+                        orphans.values().stream())
+                .filter(this::isCurrent)
+                .map(ticket -> new ByteKey(ticket.name()))
+                .collect(Collectors.toSet());
     }
 
     CommandResult put(CoordinationCommand.PutEphemeral command, Function<Command, CommandResult> data) {
@@ -65,7 +62,7 @@ public final class EphemeralEntries {
                 State.EPHEMERAL,
                 written.version(),
                 entries.version(),
-                digest(command.key(), command.value())));
+                NO_VALUE));
         return new CoordinationResult.Leased(written.version());
     }
 

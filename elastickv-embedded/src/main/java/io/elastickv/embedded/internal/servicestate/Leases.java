@@ -12,12 +12,12 @@ import io.elastickv.embedded.internal.command.SlotNumber;
 import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.StoredTicket.State;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -94,11 +94,9 @@ public final class Leases {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
     }
 
-    /** Returns the {@link EphemeralEntries#digest} in a stored ticket, if the ticket owns an ephemeral entry. */
-    public static Optional<byte[]> ephemeralDigest(byte[] storedTicket) {
-        return Optional.of(SystemEntries.decode(storedTicket, StoredTicket::read))
-                .filter(ticket -> ticket.state() == State.EPHEMERAL || ticket.state() == State.ORPHANED)
-                .map(StoredTicket::value);
+    /** Returns the keys whose current values are ephemeral. */
+    public Set<ByteKey> ephemeralKeys() {
+        return ephemeral.keys();
     }
 
     /**
@@ -151,7 +149,12 @@ public final class Leases {
         Set<SessionRecord> records = new LinkedHashSet<>();
         for (SlotNumber ticket : command.tickets()) {
             SessionRecord record = sessions.record(command.session(), ticket.slot());
-            if (record != null && record.tickets.containsKey(ticket.number())) {
+            StoredTicket stored = record == null ? null : record.tickets.get(ticket.number());
+            if (stored != null && stored.state() == State.REVOKED) {
+                // The owner's poll may be failing, and the owner must not keep renewing a grant that it has lost.
+                sessions.remove(stored);
+                lost.add(ticket);
+            } else if (record != null && stored != null) {
                 records.add(record);
             } else if (ticket.slot() <= entries.lastSlot) {
                 lost.add(ticket);

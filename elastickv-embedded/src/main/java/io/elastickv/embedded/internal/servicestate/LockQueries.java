@@ -56,7 +56,9 @@ record LockQueries(SystemEntries entries, Locks locks) {
 
     CoordinationAnswer.Locks list(CoordinationQuery.Locks query, long nowMillis) {
         Name after = new Name(query.slot(), query.afterName());
-        NavigableSet<Name> names = new TreeSet<>(locks.queues.tailMap(after).keySet());
+        // A page has at most PAGE_ITEMS names, so the cost of a page does not depend on the number of held locks.
+        NavigableSet<Name> names = new TreeSet<>();
+        locks.queues.tailMap(after, false).keySet().stream().limit(PAGE_ITEMS).forEach(names::add);
         entries.keysFrom(query.slot(), ReservedKeys.QUEUE).forEach(key -> names.add(Name.of(Leases.nameOf(key))));
         List<CoordinationAnswer.Lock> page = new ArrayList<>();
         int items = 0;

@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +69,12 @@ final class LockSessions {
     StoredTicket ticket(long session, int slot, long id) {
         SessionRecord record = record(session, slot);
         return record == null ? null : record.tickets.get(id);
+    }
+
+    Stream<StoredTicket> tickets() {
+        return sessions.values().stream()
+                .flatMap(session -> session.records.values().stream())
+                .flatMap(record -> record.tickets.values().stream());
     }
 
     /** Creates or renews the session's record for a new ticket. */

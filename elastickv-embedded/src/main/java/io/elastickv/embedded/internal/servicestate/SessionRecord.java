@@ -30,6 +30,7 @@ final class SessionRecord implements Writable {
 
     private long seenVersion;
     private long dueNanos;
+    private long seenNanos;
     private boolean seenLate;
 
     SessionRecord(long session, int slot, long leaseMillis) {
@@ -59,6 +60,7 @@ final class SessionRecord implements Writable {
     void observe(long nowNanos, long clockMillis) {
         if (seenVersion != renewedVersion) {
             seenVersion = renewedVersion;
+            seenNanos = nowNanos;
             dueNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
             seenLate = clockMillis - renewedMillis > CLOCK_MARGIN_MILLIS;
         }
@@ -69,10 +71,13 @@ final class SessionRecord implements Writable {
      * for a second.
      *
      * <p>A replica that has just started cannot have measured the time since an old renewal. Such a replica also
-     * accepts the cluster's clock, because otherwise every restart would extend a long lease by its full duration.
+     * accepts the cluster's clock, because otherwise every restart would extend a long lease by its full duration. A
+     * renewal also looks old if the clocks have just jumped, so the replica always measures at least the margin itself.
      */
     boolean takeIfDue(long nowNanos, long clockMillis) {
-        boolean overByClock = seenLate && clockMillis - renewedMillis - CLOCK_MARGIN_MILLIS > leaseMillis;
+        boolean overByClock = seenLate
+                && nowNanos - seenNanos >= TimeUnit.MILLISECONDS.toNanos(CLOCK_MARGIN_MILLIS)
+                && clockMillis - renewedMillis - CLOCK_MARGIN_MILLIS > leaseMillis;
         if (nowNanos - dueNanos < 0 && !overByClock) {
             return false;
         }
@@ -85,6 +90,7 @@ final class SessionRecord implements Writable {
     void continueFrom(SessionRecord before) {
         seenVersion = before.seenVersion;
         dueNanos = before.dueNanos;
+        seenNanos = before.seenNanos;
         seenLate = before.seenLate;
     }
 

@@ -18,7 +18,7 @@ import java.util.List;
  * @param number the position in the queue of a waiter, the fencing token of a holder, or the version of an ephemeral
  *     value
  * @param version the version of the command that gave the ticket its state
- * @param value the value of a candidate, or the digest of an ephemeral value
+ * @param value the value of a candidate, otherwise empty
  */
 record StoredTicket(long session, Ticket request, byte[] name, State state, long number, long version, byte[] value)
         implements Writable {

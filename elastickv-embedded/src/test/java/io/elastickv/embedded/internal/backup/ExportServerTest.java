@@ -62,7 +62,7 @@ class ExportServerTest {
         server = new ExportServer(
                 shard -> shard == SHARD
                         ? new ExportableShard(
-                                replica.group, () -> busy, this::capture, prefix -> Optional.empty(), Set::of)
+                                replica.group, () -> busy, this::capture, prefix -> Optional.empty(), Set::of, Set::of)
                         : null,
                 new ShardExport.SpoolContext(files, SPOOLS, writerTasks::add, () -> usableBytes, 1000));
         server.register(handlers::put);

@@ -27,6 +27,7 @@ import io.elastickv.embedded.internal.servicestate.Leases;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -98,10 +99,32 @@ final class LockSessionsTest {
     }
 
     @Test
-    void aReplicaThatStartsLongAfterALeaseHasEndedDoesNotWaitForAnotherLease() {
-        token(acquire(1, 1, true));
+    void aReplicaThatStartsLongAfterALongLeaseHasEndedWaitsOnlyAMinute() {
+        Ticket forAnHour = new Ticket(1, 1, PERMITS, Duration.ofHours(1).toMillis(), "n");
+        token(new CoordinationCommand.Acquire(SLOT, 1, forAnHour, NAME, true, new byte[0]));
+        clockMillis += Duration.ofHours(2).toMillis();
+        assertThat(dueAfter(0)).isEmpty();
+        assertThat(dueAfter(Duration.ofMinutes(1).toMillis())).hasSize(1);
+    }
+
+    @Test
+    void aClockJumpRightAfterARenewalDoesNotEndTheLease() {
+        token(acquire(1, PERMITS, true));
+        dueAfter(0);
+        apply(renew(1));
         clockMillis += Duration.ofMinutes(2).toMillis();
-        assertThat(dueAfter(0)).hasSize(1);
+        assertThat(dueAfter(200)).isEmpty();
+        assertThat(dueAfter(LEASE_MILLIS - 1)).isEmpty();
+        assertThat(dueAfter(1)).hasSize(1);
+    }
+
+    @Test
+    void aRenewalReportsAGrantThatWasForcedOpen() {
+        token(acquire(1, 1, true));
+        apply(new CoordinationCommand.ForceRelease(SLOT, NAME));
+        assertThat(apply(renew(1)))
+                .isEqualTo(new CoordinationResult.Renewed(SLOT + 1, List.of(new SlotNumber(SLOT, 1))));
+        assertThat(machine.system().leases.needsChecks()).isFalse();
     }
 
     @Test
@@ -158,6 +181,24 @@ final class LockSessionsTest {
         clockMillis += 1_000;
         apply(new Command.EvictExpired(machine.collectExpired(clockMillis, 10)));
         assertThat(machine.size()).isZero();
+    }
+
+    @Test
+    void theListOfLocksContinuesAcrossPages() {
+        for (int id = 1; id <= 4_500; id++) {
+            apply(new CoordinationCommand.Acquire(
+                    SLOT, 1, ticket(id, 1), ("{a}" + id).getBytes(UTF_8), true, new byte[0]));
+        }
+        clockMillis += 1_000;
+        apply(new Command.EvictExpired(machine.collectExpired(clockMillis, 2_000)));
+        List<String> names = new ArrayList<>();
+        CoordinationAnswer.Locks page = new CoordinationAnswer.Locks(List.of(), SLOT, new byte[0]);
+        while (page.nextSlot() == SLOT) {
+            page = (CoordinationAnswer.Locks)
+                    machine.query(new CoordinationQuery.Locks(SLOT, page.afterName()), clockMillis);
+            page.locks().forEach(lock -> names.add(new String(lock.name(), UTF_8)));
+        }
+        assertThat(names).hasSize(4_500).doesNotHaveDuplicates();
     }
 
     @Test

@@ -86,7 +86,8 @@ public final class ShardHost {
                 stateMachine::isCapturing,
                 () -> new CheckpointedState(stateMachine.beginCapture()),
                 prefix -> MapExcerpt.of(stateMachine, prefix),
-                () -> stateMachine.system().intents.keysWithPendingExpiry());
+                () -> stateMachine.system().intents.keysWithPendingExpiry(),
+                () -> stateMachine.system().leases.ephemeralKeys());
     }
 
     /** Returns the replica's load and size for a load report. May be called on any thread. */
