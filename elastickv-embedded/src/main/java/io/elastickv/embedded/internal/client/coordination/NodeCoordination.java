@@ -54,14 +54,14 @@ public final class NodeCoordination {
     /**
      * Creates the service, which starts no thread.
      *
-     * @param listeners runs the listeners of elections, which may block
+     * @param listeners runs the listeners of elections, which may block, and the backlog of a burst of requests
      * @param watches returns a watch on one key
      */
     public NodeCoordination(
             String node, Store store, Executor listeners, Function<Bytes, Watch<Bytes, Bytes>> watches) {
         this.node = node;
         this.store = store;
-        this.grants = new Grants(store, new Tickets(store, node));
+        this.grants = new Grants(store, new Tickets(store, node, listeners));
         this.listeners = listeners;
         this.watches = watches;
     }

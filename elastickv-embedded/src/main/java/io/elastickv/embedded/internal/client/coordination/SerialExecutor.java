@@ -8,16 +8,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks one at a time in the order of their submission, without a thread of its own. A thread that finds the
- * executor idle runs tasks until none is left. That thread may be an event loop, so tasks must be short and must not
- * run the application's code. Urgent tasks overtake the other tasks.
+ * Runs tasks one at a time in the order of their submission, except that urgent tasks overtake the others. A thread
+ * that finds the executor idle runs the tasks. That thread may be an event loop, so tasks must be short and must not
+ * run the application's code.
  */
 final class SerialExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(SerialExecutor.class);
 
+    /** Keeps a burst from occupying an event loop or the timer thread, both of which the renewals need. */
+    private static final int MAX_TASKS_PER_CALLER = 256;
+
+    private final Executor backlog;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> urgentTasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger unfinished = new AtomicInteger();
+
+    /**
+     * Creates an idle executor.
+     *
+     * @param backlog runs the tasks that remain when a calling thread has run its share
+     */
+    SerialExecutor(Executor backlog) {
+        this.backlog = backlog;
+    }
 
     @Override
     public void execute(Runnable task) {
@@ -35,13 +48,36 @@ final class SerialExecutor implements Executor {
         if (unfinished.getAndIncrement() > 0) {
             return;
         }
-        do {
-            try {
-                Runnable urgent = urgentTasks.poll();
-                (urgent != null ? urgent : tasks.remove()).run();
-            } catch (RuntimeException | Error e) {
-                LOG.error("an internal task of the lock service failed", e);
+        for (int count = 1; runNext(); count++) {
+            if (count % MAX_TASKS_PER_CALLER == 0 && handOver()) {
+                return;
             }
-        } while (unfinished.decrementAndGet() > 0);
+        }
+    }
+
+    /** Returns whether another thread has taken over the remaining tasks. */
+    private boolean handOver() {
+        try {
+            backlog.execute(() -> {
+                while (runNext()) {
+                    // This thread has no other duties, so it runs all tasks.
+                }
+            });
+            return true;
+        } catch (RuntimeException | Error e) {
+            LOG.debug("no thread is available for the backlog of the lock service", e);
+            return false;
+        }
+    }
+
+    /** Runs one task, and returns whether more tasks are waiting. */
+    private boolean runNext() {
+        try {
+            Runnable urgent = urgentTasks.poll();
+            (urgent != null ? urgent : tasks.remove()).run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("an internal task of the lock service failed", e);
+        }
+        return unfinished.decrementAndGet() > 0;
     }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Creates the tickets of a node, and ends them when the node closes. Any thread may call {@link #hasEnded} and
@@ -52,8 +53,8 @@ final class Tickets {
     private boolean sessionsRequired;
     private volatile boolean closed;
 
-    Tickets(Store store, String node) {
-        SerialExecutor executor = new SerialExecutor();
+    Tickets(Store store, String node, Executor threads) {
+        SerialExecutor executor = new SerialExecutor(threads);
         this.store = store.completingOn(executor);
         this.urgentStore = store.completingOn(executor::executeUrgently);
         this.ephemeralWrites = new RequestWindow(this.store);
