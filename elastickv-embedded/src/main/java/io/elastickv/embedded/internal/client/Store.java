@@ -238,7 +238,8 @@ public final class Store {
                 && batch.requirements().stream()
                         .map(Command.Requirement::condition)
                         .allMatch(condition -> condition instanceof Precondition.Absent
-                                || condition instanceof Precondition.VersionIs);
+                                || condition instanceof Precondition.VersionIs
+                                || condition instanceof Precondition.Unchanged);
     }
 
     /** Reads keys of one slot atomically, with a query that every cluster version understands. */

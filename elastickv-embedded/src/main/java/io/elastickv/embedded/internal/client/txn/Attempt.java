@@ -43,7 +43,7 @@ final class Attempt implements AutoCloseable {
     private OptionalLong leaderClockOffset = OptionalLong.empty();
     private boolean conflicted;
 
-    /** Whether the draft was read from a replica that may be behind, so that even a read-only draft needs a commit. */
+    /** Whether the reads may be outdated or inconsistent, so that even a read-only draft needs a commit. */
     private boolean unconfirmed;
 
     private boolean closed;
@@ -130,8 +130,16 @@ final class Attempt implements AutoCloseable {
                         : draft.reads.read(inTime, keys, PREFETCH_BYTES))
                 // If the values are too large to fetch together, the bodies fetch only the values that they use.
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof InvalidRequestException
-                        ? CompletableFuture.completedFuture(true)
+                        ? prefetchMetadata(keys)
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Boolean> prefetchMetadata(Collection<Bytes> keys) {
+        if (unconfirmed || store.isActive(ClusterVersion.THIRD) || !ReadSet.areInOneSlot(keys)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        unconfirmed = true;
+        return draft.reads.readMetadata(store.until(deadlineNanos), List.copyOf(keys));
     }
 
     /**
@@ -222,7 +230,7 @@ final class Attempt implements AutoCloseable {
     /** Commits the draft. The result is false after a conflict, or if a fence is not held. */
     CompletableFuture<Boolean> commit() {
         return Futures.guarded(() -> {
-            SlotBatches batches = draft.toBatches(store);
+            SlotBatches batches = draft.toBatches();
             return coordinator.commit(batches).thenApply(result -> {
                 boolean applied = TwoPhaseCommit.isApplied(result);
                 if (applied && locks != null) {

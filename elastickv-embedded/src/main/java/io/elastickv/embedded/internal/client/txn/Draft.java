@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
@@ -121,11 +120,11 @@ final class Draft {
     }
 
     /** Returns the writes, on the conditions that the reads are still valid and the fences are still held. */
-    SlotBatches toBatches(Store store) {
+    SlotBatches toBatches() {
         SlotBatches batches = new SlotBatches();
         steps.forEach(batches::add);
         systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));
-        reads.requireUnchanged(store, readKeys, batches);
+        reads.requireUnchanged(readKeys, batches);
         fences.forEach(batches::require);
         return batches;
     }

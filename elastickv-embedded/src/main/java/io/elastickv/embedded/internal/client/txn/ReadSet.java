@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
-import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangePage;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -34,6 +33,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,7 +141,9 @@ final class ReadSet {
      *     {@link #ALL_VALUES}
      */
     CompletableFuture<Boolean> read(Store store, Collection<Bytes> wanted, int maxValueBytes) {
-        if (shardsByFirstSlot.isEmpty() && !store.isActive(ClusterVersion.SECOND) && areInOneSlot(wanted)) {
+        if (!store.isActive(ClusterVersion.SECOND)
+                && areInOneSlot(wanted)
+                && (shardsByFirstSlot.isEmpty() || keys.keySet().containsAll(wanted))) {
             return readPlainly(store, wanted, ReadConsistency.linearizable());
         }
         Fetch fetch = new Fetch(store, maxValueBytes, null);
@@ -165,6 +168,19 @@ final class ReadSet {
         return page == null || store.isActive(ClusterVersion.THIRD)
                 ? fetch.nextRound()
                 : store.readRange(page, RangePage.class).thenCompose(active -> fetch.nextRound());
+    }
+
+    /**
+     * Makes the first read, for keys whose values are too large to fetch together before the third version is active.
+     * The keys are read twice, and the result is false if they differ. A key can change and change back between the two
+     * reads, so the commit must still validate them.
+     */
+    CompletableFuture<Boolean> readMetadata(Store store, List<Bytes> wanted) {
+        long deadlineNanos = store.deadlineNanos();
+        return MetadataReads.read(store, wanted)
+                .thenCompose(first -> MetadataReads.read(store.until(deadlineNanos), wanted)
+                        .thenApply(second -> Stream.concat(first.stream(), second.stream())
+                                .allMatch(read -> merge(shardOf(store, KeySlot.of(read.key)), read))));
     }
 
     /** Makes the first read, for keys of one slot, from a replica that may be behind. The commit validates the read. */
@@ -223,15 +239,34 @@ final class ReadSet {
         List<byte[]> arrays = distinctArrays(wanted);
         int slot = KeySlot.of(arrays.get(0));
         return store.readKeys(slot, arrays, consistency).thenApply(found -> {
-            addAll(shardOf(store, slot), arrays, found.values());
-            return true;
+            ShardReads shard = shardOf(store, slot);
+            return IntStream.range(0, arrays.size())
+                    .allMatch(i ->
+                            merge(shard, withValue(arrays.get(i), found.values().get(i))));
         });
+    }
+
+    private static RecordedRead.OfKey withValue(byte[] key, @Nullable StoredValue value) {
+        return new RecordedRead.OfKey(key, value, value == null ? 0 : value.value().length);
+    }
+
+    /** Adds a read or completes an earlier read of the same key. Returns false if the key has changed in between. */
+    private boolean merge(ShardReads shard, RecordedRead.OfKey read) {
+        RecordedRead.OfKey earlier = keys.get(UnsafeBytes.wrap(read.key));
+        if (earlier == null) {
+            add(shard, read);
+        } else if (!RecordedRead.OfKey.conditionFor(read.value)
+                .equals(RecordedRead.OfKey.conditionFor(earlier.value))) {
+            return false;
+        } else if (read.isComplete()) {
+            earlier.value = read.value;
+        }
+        return true;
     }
 
     private void addAll(ShardReads shard, List<byte[]> arrays, List<@Nullable StoredValue> values) {
         for (int i = 0; i < arrays.size(); i++) {
-            StoredValue value = values.get(i);
-            add(shard, new RecordedRead.OfKey(arrays.get(i), value, value == null ? 0 : value.value().length));
+            add(shard, withValue(arrays.get(i), values.get(i)));
         }
     }
 
@@ -261,17 +296,12 @@ final class ReadSet {
     }
 
     /** Adds the conditions that the given keys, and all ranges on which a result depends, have not changed. */
-    void requireUnchanged(Store store, Collection<Bytes> usedKeys, SlotBatches batches) {
-        boolean firstVersion = !store.isActive(ClusterVersion.SECOND);
+    void requireUnchanged(Collection<Bytes> usedKeys, SlotBatches batches) {
         for (Bytes key : usedKeys) {
             // A key that was taken from a range has no condition of its own.
             RecordedRead.OfKey read = keys.get(key);
             if (read != null) {
-                batches.require(
-                        read.key,
-                        firstVersion && read.value != null
-                                ? new Precondition.VersionIs(read.value.version())
-                                : RecordedRead.OfKey.conditionFor(read.value));
+                batches.require(read.key, RecordedRead.OfKey.conditionFor(read.value));
             }
         }
         for (RangeReads ranges : rangesBySlot.values()) {
