@@ -96,7 +96,9 @@ final class FakeTransaction implements Transaction {
 
     @Override
     public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
-        throw notUsed();
+        Map<Bytes, Bytes> values = new HashMap<>();
+        keys.forEach(key -> read(key).value.ifPresent(found -> values.put(key, found.value())));
+        return values;
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Runs the commands that read keys and then write them, and for which the store has no single operation. */
-record AtomicCommands(InstantSource clock) {
+record AtomicCommands(InstantSource clock, TransactionLimiter limiter) {
 
     /**
      * Runs a command as a transaction of its own, or as part of the {@code EXEC} that it belongs to, and completes the
@@ -21,7 +21,7 @@ record AtomicCommands(InstantSource clock) {
             call.reply(command.apply(inExec.overlay()));
             return;
         }
-        call.reply(call.store().transact(reads, transaction -> {
+        call.reply(limiter.transact(call.store(), reads, transaction -> {
             Overlay overlay = new Overlay(transaction, reads, clock.millis());
             Reply reply;
             try {

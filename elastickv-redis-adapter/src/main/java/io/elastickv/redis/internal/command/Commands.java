@@ -8,7 +8,8 @@ public final class Commands {
     /** Returns a new command table whose handlers operate on {@code server}. */
     public static CommandTable table(Server server) {
         CommandTable table = new CommandTable();
-        AtomicCommands atomic = new AtomicCommands(server.clock());
+        TransactionLimiter limiter = new TransactionLimiter(server.timeout());
+        AtomicCommands atomic = new AtomicCommands(server.clock(), limiter);
         new ConnectionCommands(server).define(table);
         new ClientCommands(server).define(table);
         new StringCommands(server).define(table);
@@ -16,7 +17,7 @@ public final class Commands {
         new NumberCommands(atomic).define(table);
         new KeyCommands(atomic).define(table);
         new ExpiryCommands(server, atomic).define(table);
-        new TransactionCommands(server).define(table);
+        new TransactionCommands(server, limiter).define(table);
         ScriptCommands.define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);

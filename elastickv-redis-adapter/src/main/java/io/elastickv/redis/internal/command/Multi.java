@@ -131,7 +131,7 @@ public final class Multi {
      * Returns the queued transaction for the {@code EXEC} request {@code call}. The transaction state is reset even if
      * this method throws.
      */
-    Transaction exec(Call call, Server server) {
+    Transaction exec(Call call, Server server, TransactionLimiter limiter) {
         if (size < 0) {
             throw new CommandException("ERR EXEC without MULTI");
         }
@@ -143,7 +143,7 @@ public final class Multi {
                 throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
             }
             checkAgain(call);
-            return new Transaction(queue, watches, bytes, call, server);
+            return new Transaction(queue, watches, bytes, call, server, limiter);
         } finally {
             discard();
         }

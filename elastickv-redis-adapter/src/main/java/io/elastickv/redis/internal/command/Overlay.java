@@ -11,10 +11,11 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,6 +38,9 @@ final class Overlay {
 
     /** The expiry time of a key that never expires. */
     private static final long NEVER = Long.MAX_VALUE;
+
+    /** An upper bound on what the store counts for an entry of a result, in addition to the key and the value. */
+    private static final long ENTRY_OVERHEAD_BYTES = 64;
 
     /**
      * A key that exists, unless a command has set an expiry time that has already passed.
@@ -63,7 +67,7 @@ final class Overlay {
     private final @Nullable Transaction source;
     private final long adapterMillis;
     private final Set<Bytes> readKeys;
-    private final Set<Bytes> fetchedKeys = new HashSet<>();
+    private final Set<Bytes> fetchedKeys = new LinkedHashSet<>();
     private final Map<Bytes, Optional<Entry>> written = new LinkedHashMap<>();
 
     private OptionalLong nowMillis = OptionalLong.empty();
@@ -87,6 +91,34 @@ final class Overlay {
     /** Returns whether reads were expected, or a command has needed the stored state of a key. */
     boolean needsStoredKeys() {
         return !readKeys.isEmpty();
+    }
+
+    /** Returns the keys of which a command has needed the stored value, and not only the metadata. */
+    List<Bytes> keysOfReadValues() {
+        return List.copyOf(fetchedKeys);
+    }
+
+    /**
+     * Fetches values together, as many as a transaction may read. The store fetches only a small amount of the declared
+     * keys' values in advance, and each further value would cost a round trip.
+     */
+    void prefetchValues(List<Bytes> keys) {
+        if (keys.size() < 2) {
+            return;
+        }
+        Transaction transaction = Objects.requireNonNull(source);
+        List<Bytes> fitting = new ArrayList<>();
+        long bytes = 0;
+        for (Bytes key : keys) {
+            bytes += key.length()
+                    + ENTRY_OVERHEAD_BYTES
+                    + transaction.metadata(key).map(KeyInfo::valueLength).orElse(0);
+            if (bytes > Limits.MAX_RESULT_BYTES) {
+                break;
+            }
+            fitting.add(key);
+        }
+        transaction.getAll(fitting);
     }
 
     /** Returns the total size of the written values. A command that changes part of a value writes all of the value. */
@@ -218,9 +250,10 @@ final class Overlay {
     }
 
     private Optional<Entry> fetch(Bytes key) {
+        boolean first = fetchedKeys.add(key);
         return read(key, transaction -> {
             Optional<VersionedValue> found = transaction.getVersioned(key);
-            if (fetchedKeys.add(key) && found.isPresent()) {
+            if (first && found.isPresent()) {
                 fetchedBytes += found.get().value().length();
             }
             if (fetchedBytes > Limits.MAX_RESULT_BYTES) {

@@ -30,7 +30,7 @@ public interface Server {
     /** Returns the node that the adapter serves. */
     ElastickvNode node();
 
-    /** Returns the command timeout, which limits both a single store operation and a loop of retries. */
+    /** Returns the command timeout, which limits each store operation and each transaction. */
     Duration timeout();
 
     /** Returns the wall clock. */

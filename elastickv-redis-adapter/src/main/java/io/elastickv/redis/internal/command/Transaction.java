@@ -35,6 +35,7 @@ public final class Transaction implements Handler {
     private final long bytes;
     private final ClientState client;
     private final Server server;
+    private final TransactionLimiter limiter;
     private final Bytes[] keys;
     /**
      * The replies of the commands that have no keys and therefore run only once. The commands with keys may run several
@@ -50,12 +51,19 @@ public final class Transaction implements Handler {
      * connection and the Redis server, not the stored data. They therefore run only once, on the event loop, even if
      * the transaction is retried.
      */
-    Transaction(List<QueuedCommand> commands, Watches watches, long bytes, Call exec, Server server) {
+    Transaction(
+            List<QueuedCommand> commands,
+            Watches watches,
+            long bytes,
+            Call exec,
+            Server server,
+            TransactionLimiter limiter) {
         this.commands = commands;
         this.watches = watches;
         this.bytes = bytes;
         this.client = exec.client();
         this.server = server;
+        this.limiter = limiter;
         Set<Bytes> distinct = new LinkedHashSet<>(watches.keys());
         commands.forEach(command -> Collections.addAll(distinct, command.keys()));
         this.keys = distinct.toArray(new Bytes[0]);
@@ -101,11 +109,13 @@ public final class Transaction implements Handler {
         }
         // Which keys the commands read can depend on the stored data, so all keys are declared.
         List<Bytes> declared = List.of(keys);
-        return store.transact(declared, transaction -> {
+        List<Bytes> valueKeys = trial.keysOfReadValues();
+        return limiter.transact(store, declared, transaction -> {
             if (watches.changed(transaction::metadata)) {
                 return Replies.NULL_ARRAY;
             }
             Overlay overlay = new Overlay(transaction, declared, server.clock().millis());
+            overlay.prefetchValues(valueKeys);
             Reply result = run(overlay, MAX_WRITTEN_BYTES);
             if (result == null) {
                 throw new CommandException(TOO_LARGE);

@@ -10,9 +10,11 @@ final class TransactionCommands {
     private static final String FLAGS = "noscript loading stale fast allow_busy";
 
     private final Server server;
+    private final TransactionLimiter limiter;
 
-    TransactionCommands(Server server) {
+    TransactionCommands(Server server, TransactionLimiter limiter) {
         this.server = server;
+        this.limiter = limiter;
     }
 
     void define(CommandTable table) {
@@ -27,7 +29,7 @@ final class TransactionCommands {
                 .since("1.2.0")
                 .complexity("Depends on commands in the transaction")
                 .doc("Atomically runs the commands queued since MULTI.", "")
-                .onArrival(call -> call.client().multi().exec(call, server));
+                .onArrival(call -> call.client().multi().exec(call, server, limiter));
         transaction(table, "discard", 1, FLAGS)
                 .complexity("O(N), when N is the number of queued commands")
                 .doc("Discards the commands queued since MULTI.", "")
