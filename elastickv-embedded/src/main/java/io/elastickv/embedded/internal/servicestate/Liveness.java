@@ -43,7 +43,7 @@ public final class Liveness {
     private static final int PROBE_DURATIONS = 4;
 
     /** The time for which a live transaction may block others. The abort then ends their wait within two seconds. */
-    private static final long MAX_BLOCKING_MILLIS = 1_200;
+    private static final long MAX_BLOCKING_MILLIS = 950;
 
     /** A transaction that is still present this long after its resolution began is stuck. */
     private static final long STUCK_AFTER_MILLIS = 450;

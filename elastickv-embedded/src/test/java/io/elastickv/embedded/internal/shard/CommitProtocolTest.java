@@ -271,7 +271,7 @@ final class CommitProtocolTest {
     void aTransactionThatBlocksOthersIsResolvedWithinTwoSecondsDespiteItsHeartbeats() {
         prepare(1, write(HIGH));
         List<Liveness.Action> actions = new ArrayList<>();
-        for (int pass = 0; pass < 7; pass++) {
+        for (int pass = 0; pass < 6; pass++) {
             heartbeat();
             shard.nowMillis += 250;
             actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, true, true));
@@ -279,7 +279,7 @@ final class CommitProtocolTest {
                 liveness().probeEnded(1_000_000);
             }
         }
-        assertThat(actions).containsExactly(WAIT, WAIT, WAIT, WAIT, WAIT, PROBE, RESOLVE);
+        assertThat(actions).containsExactly(WAIT, WAIT, WAIT, WAIT, PROBE, RESOLVE);
     }
 
     private void heartbeat() {
