@@ -28,7 +28,7 @@ class DocumentedProgramsIT {
 
     @ParameterizedTest
     @Timeout(60)
-    @CsvSource({"maps,2", "ranges,2", "watch,1", "coordination,2", "transactions,1"})
+    @CsvSource({"maps,1", "ranges,3", "watch,1", "coordination,3", "transactions,4"})
     void programsPrintWhatTheySay(String page, int count) throws Exception {
         List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs", page + ".md")));
         assertThat(programs).hasSize(count);
