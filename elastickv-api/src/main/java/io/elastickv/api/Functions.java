@@ -25,7 +25,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>The cluster replicates the changes that a function makes, not the function's code, so a function does not have to
  * be deterministic. Concurrent calls on the same key are queued and replicated together instead of competing with each
  * other. If the node that runs a call fails, the call is repeated on another node. If the first copy of the call had
- * already taken effect, the caller receives the result of that copy, provided that the result has at most 16 KiB.
+ * already taken effect, the caller receives the result of that copy, provided that the result has at most 16 KiB and
+ * the results of the node's concurrent calls on the key have at most 64 KiB together.
  */
 public interface Functions {
     /**

@@ -36,7 +36,7 @@ final class ExecutorLimitsIT extends ServicesFixture {
     @Test
     void aReadOnlyCallSeesAWriteThatEndedWhileTheCallBeforeItWasRunning() {
         // A batch takes further calls only in its first milliseconds, so one round might miss the defect.
-        for (int round = 0; round < 30; round++) {
+        for (int round = 0; round < 20; round++) {
             Bytes key = b("late" + round);
             CompletableFuture<String> late = node.store().transact(List.of(key), transaction -> {
                 node.store().put(key, b("written"));

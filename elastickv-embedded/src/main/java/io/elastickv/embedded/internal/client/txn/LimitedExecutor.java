@@ -5,15 +5,23 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Runs at most a given number of tasks at a time on another executor, in the order of their arrival. Thread-safe. */
+/**
+ * Runs at most a given number of transaction bodies at a time on another executor. Repeated runs go before first runs,
+ * because a repeated attempt may hold locks for which other attempts are waiting. Thread-safe.
+ */
 final class LimitedExecutor {
 
     /** Submits the tasks of one call. At most one task of a client may be waiting at a time. */
     final class Client implements Executor {
 
+        /** Guarded by the enclosing instance. */
+        private boolean hasSubmitted;
+
         @Override
         public void execute(Runnable task) {
             synchronized (LimitedExecutor.this) {
+                Map<Client, Runnable> waiting = hasSubmitted ? repeatedRuns : firstRuns;
+                hasSubmitted = true;
                 if (running == limit) {
                     waiting.put(this, task);
                     return;
@@ -26,7 +34,8 @@ final class LimitedExecutor {
         /** Releases the memory of a task that is no longer needed. The running tasks might never end. */
         void discardWaitingTask() {
             synchronized (LimitedExecutor.this) {
-                waiting.remove(this);
+                firstRuns.remove(this);
+                repeatedRuns.remove(this);
             }
         }
     }
@@ -35,7 +44,8 @@ final class LimitedExecutor {
     private final int limit;
 
     // Guarded by this.
-    private final Map<Client, Runnable> waiting = new LinkedHashMap<>();
+    private final Map<Client, Runnable> firstRuns = new LinkedHashMap<>();
+    private final Map<Client, Runnable> repeatedRuns = new LinkedHashMap<>();
     private int running;
 
     LimitedExecutor(Executor threads, int limit) {
@@ -68,6 +78,7 @@ final class LimitedExecutor {
     }
 
     private synchronized @Nullable Runnable nextOrRelease() {
+        Map<Client, Runnable> waiting = repeatedRuns.isEmpty() ? firstRuns : repeatedRuns;
         if (waiting.isEmpty()) {
             running--;
             return null;
