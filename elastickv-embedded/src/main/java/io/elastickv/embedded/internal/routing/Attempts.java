@@ -57,7 +57,7 @@ final class Attempts {
                 @Nullable String hint,
                 @Nullable QueryResult result);
 
-        /** Called if the attempt has waited in the leader's queue for as long as its terms allowed. */
+        /** Called if the attempt has waited in the leader's queue for as long as its {@link WaitTerms} allowed. */
         void onStillWaiting(ShardOperation operation, int attempt, long ticket);
 
         /** Called if the leader has not proposed the command because the command's transaction has to yield. */
@@ -123,7 +123,8 @@ final class Attempts {
             endpoint.write(envelope, write.command, termsOf(write, true), new ShardEndpoint.WriteReply() {
                 @Override
                 public boolean reserveMemory() {
-                    return true; // The admission already counts the commands of this node.
+                    // Admission control has already counted the commands of this node.
+                    return true;
                 }
 
                 @Override
@@ -184,8 +185,8 @@ final class Attempts {
     }
 
     /**
-     * Sends a query to the local replica if possible, and otherwise to another replica. The replicas take turns for a
-     * relieved key, and a query that needs the lock table goes to the leader.
+     * Sends a query to the local replica if possible, and otherwise to another replica. Reads of a hot key (see
+     * {@link ShardRoute#relieved()}) rotate among the replicas. A query that needs the lock table goes to the leader.
      */
     void read(ShardOperation.Read read, long timeoutNanos) {
         int attempt = read.currentAttempt;
@@ -308,7 +309,8 @@ final class Attempts {
 
     private void forgetLeader(String node) {
         if (local == null) {
-            // A local replica reports leader changes itself. Without one, only answers reveal the leader.
+            // A local replica reports leader changes itself. Without a local replica, only
+            // responses reveal the leader.
             route.forget(node);
         }
     }

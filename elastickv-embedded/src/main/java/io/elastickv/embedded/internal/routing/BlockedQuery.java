@@ -24,7 +24,11 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
     private final LockRequest request;
     private QueryResult.@Nullable Blocked lastResult;
 
-    /** @param run runs the query again */
+    /**
+     * Creates the lock table entry for a query.
+     *
+     * @param run runs the query again
+     */
     BlockedQuery(
             LeaderQueue queue,
             LockTable table,

@@ -23,6 +23,8 @@ final class BlockedRequests<R> implements Completion<R> {
     private int attempts;
 
     /**
+     * Creates the retry loop for one request.
+     *
      * @param own the transaction to which the request belongs, or null; a transaction waits only for younger
      *     transactions, which prevents deadlocks
      */

@@ -24,7 +24,7 @@ final class ClientSession {
     private static final Logger LOG = LoggerFactory.getLogger(ClientSession.class);
 
     /** The timeout of a command that opens or closes a session. */
-    private static final long UPKEEP_NANOS = 10_000_000_000L;
+    private static final long SESSION_COMMAND_TIMEOUT_NANOS = 10_000_000_000L;
 
     private final String self;
     private final ShardRoute route;
@@ -55,7 +55,11 @@ final class ClientSession {
         long now = loop.nowNanos();
         // All waiting commands need the session, so a failed request is repeated while any of them is waiting.
         client.take(new ShardOperation.Write(
-                ShardOperation.NO_SLOT, new Command.OpenSession(self), now, now + UPKEEP_NANOS, new Completion<>() {
+                ShardOperation.NO_SLOT,
+                new Command.OpenSession(self),
+                now,
+                now + SESSION_COMMAND_TIMEOUT_NANOS,
+                new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         opening = false;
@@ -122,7 +126,11 @@ final class ClientSession {
     private void acknowledgeAll(SessionWindow.Session former) {
         long now = loop.nowNanos();
         ShardOperation.Write last = new ShardOperation.Write(
-                ShardOperation.NO_SLOT, new Command.DeleteAll(List.of()), now, now + UPKEEP_NANOS, new Completion<>() {
+                ShardOperation.NO_SLOT,
+                new Command.DeleteAll(List.of()),
+                now,
+                now + SESSION_COMMAND_TIMEOUT_NANOS,
+                new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         // Nothing is left to do.
@@ -211,8 +219,8 @@ final class ClientSession {
     }
 
     /**
-     * Takes the sequence number away from a command that has certainly not been applied, so that a command that is
-     * refused repeatedly does not delay others. Every attempt with that number must have been answered.
+     * Releases the sequence number of a command that has definitely not been applied, so that a command that is
+     * rejected repeatedly does not delay other commands. Every attempt with that number must have been answered.
      */
     void giveBack(ShardOperation.Write write) {
         if (write.home == this) {

@@ -33,7 +33,10 @@ final class Conflicts {
      */
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
 
-    /** Stands in for the transaction of a waiter that has none. Every real transaction is younger. */
+    /**
+     * A placeholder transaction for a waiting request that belongs to no transaction. Every real transaction is younger
+     * than the placeholder.
+     */
     static final Blocker OLDEST = new Blocker(new TransactionId(Long.MIN_VALUE, 0, 0, 0), 0, false);
 
     private static final Decision PROCEED = new Proceed();
@@ -123,7 +126,8 @@ final class Conflicts {
                 waiter = readers.predecessor(request);
             }
             if (waiter != null) {
-                // A write that has run out of patience is stuck behind an intent, and must not stall other writes.
+                // A write that has waited longer than the maximum delay is stuck behind an intent,
+                // and must not stall other writes.
                 long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
                 if (maxNanos > 0) {
                     return new WaitFor(waiter, maxNanos);

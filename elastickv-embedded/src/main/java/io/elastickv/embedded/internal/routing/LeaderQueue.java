@@ -234,9 +234,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * A client that has stated no terms expects a result. An earlier attempt of its command may have been applied,
-         * and then only the log has the true result. A prepare of version 2 is an exception, because its client reacts
-         * to the result by aborting the transaction in all slots.
+         * Handles a command whose transaction must yield. A client that has sent no {@link WaitTerms} does not
+         * understand a conflict response and expects a command result. Its command is therefore proposed anyway,
+         * because an earlier attempt may have been applied and only the log has the true result. A prepare of cluster
+         * version 2 is answered directly, because its client reacts by aborting the transaction in all slots.
          */
         @Override
         public void yieldTo(Blocker blocker) {
@@ -325,7 +326,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
             this.reply = reply;
         }
 
-        /** The holder must not read before earlier writes to its keys are applied, or its commit would fail. */
+        /**
+         * Grants the locks once all earlier writes to the keys have been applied. If the lock holder read the keys
+         * sooner, its commit would fail.
+         */
         @Override
         public void proceed(LockRequest request) {
             QueryResult granted = new QueryResult.Locked(true, request.hasWaited);

@@ -66,7 +66,11 @@ final class LockTable {
     private long bytes;
     private boolean deciding;
 
-    /** @param maxBytes the limit for the heap size of the waiting requests and key locks, without their commands */
+    /**
+     * Creates an empty table.
+     *
+     * @param maxBytes the limit for the heap size of the waiting requests and key locks, without their commands
+     */
     LockTable(Leader leader, long maxBytes) {
         this.leader = leader;
         this.maxBytes = maxBytes;
@@ -175,8 +179,8 @@ final class LockTable {
     }
 
     /**
-     * Ends a transaction attempt's use of the shard. Releases the attempt's key locks, and makes the prepares and lock
-     * requests yield that are still waiting under this ID, because nobody would release their locks.
+     * Releases the key locks that a transaction attempt holds in this shard. The prepares and lock requests that are
+     * still waiting under this ID must yield, because their locks would never be released.
      */
     void unlock(TransactionId attempt) {
         List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);

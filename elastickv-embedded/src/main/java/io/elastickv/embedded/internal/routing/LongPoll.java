@@ -12,11 +12,11 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the answer "nothing yet" until the replica has applied a relevant command, for at most one second. Must be
- * used on the replica's event loop.
+ * Holds back the response to a query that found nothing new, until the replica has applied a relevant command or at
+ * most one second has passed. Must be used on the replica's event loop.
  */
 final class LongPoll implements ShardEndpoint.QueryReply {
-    /** Half of the time after which a client gives up on an attempt. */
+    /** The maximum wait, which is half of the client's timeout for one attempt. */
     private static final long WAIT_NANOS = 1_000_000_000L;
 
     /** Polls end at multiples of this time, so that their answers and the next polls share network frames. */

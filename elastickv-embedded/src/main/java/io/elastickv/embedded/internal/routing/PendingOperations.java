@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class PendingOperations {
 
     /** How long to wait for a former leader's answer, which may already be in transit. */
-    private static final long DEPOSED_PATIENCE_NANOS = 50_000_000L;
+    private static final long FORMER_LEADER_TIMEOUT_NANOS = 50_000_000L;
 
     private final EventLoop loop;
     private final EventLoop.Ticker ticker;
@@ -121,7 +121,7 @@ final class PendingOperations {
 
     /** Shortens the timeout of the attempts that were sent to a node other than the new leader. */
     void leaderChanged(@Nullable String leader) {
-        long until = loop.nowNanos() + DEPOSED_PATIENCE_NANOS;
+        long until = loop.nowNanos() + FORMER_LEADER_TIMEOUT_NANOS;
         for (ShardOperation operation = first; operation != null; operation = operation.next) {
             String asked = operation.asked;
             if (operation.attemptPending

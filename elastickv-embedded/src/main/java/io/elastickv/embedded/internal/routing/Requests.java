@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of API calls through the {@link Router}. If the node's admission is full, the requests of blocking
- * callers wait for room until their deadline, because the callers' threads limit their number. Other requests are
- * refused. Thread-safe.
+ * Sends the requests of API calls through the {@link Router}. If the node has reached its admission limits, the
+ * requests of blocking callers wait for capacity until their deadline. The number of waiting requests is bounded by the
+ * number of caller threads. Other requests are rejected. This class is thread-safe.
  */
 public final class Requests {
 
@@ -28,7 +28,7 @@ public final class Requests {
     /**
      * Creates an instance for one kind of caller.
      *
-     * @param patient whether the requests wait for room instead of being refused
+     * @param patient whether the requests wait for admission capacity instead of being rejected
      */
     public Requests(Router router, boolean patient) {
         this.router = router;
@@ -66,7 +66,10 @@ public final class Requests {
         return router.admission().maxBytes();
     }
 
-    /** Reserves room for a call of several commands, and completes with the action that releases the room. */
+    /**
+     * Reserves admission capacity for a call that sends several commands, and completes with the action that releases
+     * the capacity.
+     */
     public void reserve(int bytes, long deadlineNanos, Completion<Runnable> completion) {
         Reservation.take(router, patient, bytes, deadlineNanos, completion);
     }
@@ -78,7 +81,7 @@ public final class Requests {
                         scheduler(),
                         deadlineNanos,
                         own,
-                        told -> writeOnce(slot, command, bytes, deadlineNanos, told),
+                        callback -> writeOnce(slot, command, bytes, deadlineNanos, callback),
                         completion)
                 .send();
     }
@@ -118,7 +121,7 @@ public final class Requests {
                         scheduler(),
                         deadlineNanos,
                         null,
-                        told -> readOnce(slot, query, consistency, deadlineNanos, told),
+                        callback -> readOnce(slot, query, consistency, deadlineNanos, callback),
                         completion)
                 .send();
     }
@@ -136,7 +139,8 @@ public final class Requests {
                 slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
-            // A request that waits for others must not occupy the room that those others need to finish.
+            // A request that waits for other requests must not occupy the admission capacity that
+            // those requests need.
             boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
             submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
             return;
@@ -172,10 +176,10 @@ public final class Requests {
             Query query,
             long deadlineNanos,
             Completion<QueryResult> completion) {
-        Consumer<Completion<QueryResult>> send = told -> submit(
+        Consumer<Completion<QueryResult>> send = callback -> submit(
                 owner.client(),
                 new ShardOperation.Read(
-                        ShardOperation.NO_SLOT, dividedBy, query, 0, scheduler().nanoTime(), deadlineNanos, told),
+                        ShardOperation.NO_SLOT, dividedBy, query, 0, scheduler().nanoTime(), deadlineNanos, callback),
                 0);
         new BlockedRequests<>(scheduler(), deadlineNanos, null, send, completion).send();
     }

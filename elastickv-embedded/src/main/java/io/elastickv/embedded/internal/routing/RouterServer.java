@@ -44,16 +44,19 @@ final class RouterServer {
     private final Attempts.Calls calls;
     private final AtomicBoolean registered = new AtomicBoolean();
     /** Bounds the memory of the commands that are being served. */
-    private final ByteBound room;
-    /** Bounds the commands that wait for locks. They must not use up the room for the commands that release locks. */
-    private final ByteBound waitingRoom;
+    private final ByteBound servingBytes;
+    /**
+     * Limits the memory of the commands that wait for locks. The limit is separate, so that waiting commands cannot
+     * crowd out the commands that would release the locks.
+     */
+    private final ByteBound waitingBytes;
 
     RouterServer(String self, Router router, Attempts.Calls calls, long maxBytes) {
         this.self = self;
         this.router = router;
         this.calls = calls;
-        this.room = new ByteBound(maxBytes);
-        this.waitingRoom = new ByteBound(maxBytes);
+        this.servingBytes = new ByteBound(maxBytes);
+        this.waitingBytes = new ByteBound(maxBytes);
     }
 
     /** Starts serving requests. Idempotent. */
@@ -67,7 +70,7 @@ final class RouterServer {
 
     private void write(String from, ByteBuffer payload, Responder responder) {
         int bytes = payload.remaining();
-        if (!room.take(bytes)) {
+        if (!servingBytes.take(bytes)) {
             // Refuse the command before it is copied, because there may be no memory for a copy.
             ShardClient client = router.client(RouterProtocol.shardOf(payload));
             responder.reply(
@@ -91,7 +94,7 @@ final class RouterServer {
         private final Responder responder;
         private final int bytes;
         private final AtomicBoolean ended = new AtomicBoolean();
-        private ByteBound bound = room;
+        private ByteBound bound = servingBytes;
 
         Served(Responder responder, int bytes) {
             this.responder = responder;
@@ -104,13 +107,16 @@ final class RouterServer {
             }
         }
 
-        /** Moves the command to the waiting room, and returns whether the command fits. Call it at most once. */
+        /**
+         * Moves the command's memory reservation to the limit for waiting commands, and returns whether the command
+         * fits. Must be called at most once.
+         */
         boolean startWaiting() {
-            if (!waitingRoom.take(bytes)) {
+            if (!waitingBytes.take(bytes)) {
                 return false;
             }
-            room.giveBack(bytes);
-            bound = waitingRoom;
+            servingBytes.giveBack(bytes);
+            bound = waitingBytes;
             return true;
         }
 

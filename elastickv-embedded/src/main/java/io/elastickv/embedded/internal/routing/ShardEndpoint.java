@@ -84,7 +84,7 @@ public final class ShardEndpoint {
         return group;
     }
 
-    /** Replaces the set of relieved keys. A token bucket limits the writes to each of these keys. */
+    /** Replaces the set of hot keys whose writes are rate-limited. See {@link KeyRelief}. */
     public void relieve(Collection<Bytes> keys) {
         relief.relieve(keys, group.loop().nowNanos());
     }
@@ -164,7 +164,7 @@ public final class ShardEndpoint {
             reply.answered(result);
         }
 
-        /** The state only moves forward, so the query needs no new read index. */
+        /** Repeats the query. The replica's state only moves forward, so the query needs no new read index. */
         private void runAgain(QueryReply next) {
             long nowMillis = group.clockMillis();
             run(query, () -> stateMachine.query(query, nowMillis), next);

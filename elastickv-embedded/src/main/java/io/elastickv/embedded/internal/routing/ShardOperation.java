@@ -22,8 +22,8 @@ abstract class ShardOperation {
     final long startNanos;
     final long deadlineNanos;
     /**
-     * The client that owns the operation, or null during a handover. Other clients only compare the field with
-     * themselves.
+     * The client that owns the operation, or null during a handover. A client that does not own the operation reads
+     * this field only to check whether it is the owner.
      */
     @Nullable
     ShardClient holder;
@@ -54,11 +54,9 @@ abstract class ShardOperation {
     long attemptDeadlineNanos;
     long retryAtNanos = Long.MIN_VALUE;
     boolean done;
-    /**
-     * The bytes that the admission has counted for the operation, or -1 if the admission does not count the operation.
-     */
+    /** The size that {@link Admission} has counted for the operation, or -1 if the operation is not counted. */
     int admittedBytes = -1;
-    /** Whether the operation waits for room until its deadline instead of being refused. */
+    /** Whether the operation waits for admission capacity until its deadline instead of being rejected. */
     boolean patient;
     /** Whether the last refusal was for overload. */
     boolean overloaded;
@@ -134,8 +132,8 @@ abstract class ShardOperation {
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */
         final long maxStalenessNanos;
         /**
-         * For a query about several slots, the table according to which one shard owns them all. Such a query never
-         * moves to another shard. Its caller divides the query again instead. Null for all other queries.
+         * For a query about several slots, the route table in which one shard owns all those slots. Such a query never
+         * moves to another shard. Instead, the caller groups the slots by shard again. Null for all other queries.
          */
         final @Nullable RouteTable dividedBy;
 

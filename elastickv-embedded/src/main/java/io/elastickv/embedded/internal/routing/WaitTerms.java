@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 record WaitTerms(int waitMillis, long ticket, boolean stated) {
 
-    /** Half of the time after which a client gives up on an attempt. */
+    /** The maximum wait, which is half of the client's timeout for one attempt. */
     static final int MAX_WAIT_MILLIS = 1_000;
 
     static final long NO_TICKET = 0;

@@ -47,7 +47,7 @@ final class ChangeLog {
         this.watch = watch;
     }
 
-    /** Continues in the next state of the shard, whose store has taken over the blocks. */
+    /** Moves this log to the shard's new state after a split or a merge. The new store already contains the blocks. */
     void moveTo(SystemEntries next) {
         entries = next;
     }
@@ -197,7 +197,7 @@ final class ChangeLog {
         return lower;
     }
 
-    /** Takes over the changes of a log that has only blocks of one change, as this log has. */
+    /** Takes over the changes of another log. Every block of both logs must hold exactly one change. */
     void addSingleChanges(ChangeLog other) {
         other.blocks.values().forEach(this::add);
     }

@@ -94,7 +94,7 @@ final class Feed {
         trimmed.forEach(History::save);
     }
 
-    /** Returns the position after which all future changes come, and no past change. */
+    /** Returns the position that separates all past changes from all future changes. */
     ChangePosition head() {
         return histories.values().stream().map(History::head).reduce(ChangePosition.NOW, ChangePosition::max);
     }

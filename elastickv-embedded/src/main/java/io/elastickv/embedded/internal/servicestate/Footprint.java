@@ -43,8 +43,8 @@ public record Footprint(
         }
 
         /**
-         * Returns whether a lock of this kind blocks readers. A transaction that read a live key must commit before
-         * anybody sees that key expired, so a shared lock blocks readers from the time of the expiry.
+         * Returns whether a lock of this kind blocks readers. A transaction that read a live key must commit before any
+         * reader sees that key as expired. A shared lock therefore blocks readers from the expiry time on.
          */
         boolean blocksReaders(long nowMillis) {
             return exclusive || (expiresAtMillis != 0 && expiresAtMillis <= nowMillis);
@@ -118,7 +118,11 @@ public record Footprint(
         return footprint;
     }
 
-    /** @param legacy whether reading a key that has an expiry is an exclusive access, as in version 2 */
+    /**
+     * Returns the combined footprint of the given batches.
+     *
+     * @param legacy whether reading a key that has an expiry is an exclusive access, as in cluster version 2
+     */
     static Footprint ofBatches(@Nullable TransactionId owner, List<Command.AtomicBatch> batches, boolean legacy) {
         Map<ByteKey, Access> keys = new LinkedHashMap<>();
         List<Range> ranges = new ArrayList<>();

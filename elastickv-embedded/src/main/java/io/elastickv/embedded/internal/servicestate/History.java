@@ -63,7 +63,10 @@ final class History {
         changes.add(ChangeBlock.ofKey(blockKey));
     }
 
-    /** Continues in the next state of the shard, whose store has taken over the entries of this history. */
+    /**
+     * Moves this history to the shard's new state after a split or a merge. The new store already contains the entries
+     * of this history.
+     */
     void moveTo(SystemEntries next) {
         entries = next;
         changes.moveTo(next);
@@ -83,7 +86,8 @@ final class History {
     History divideBefore(int slot) {
         History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);
         upper.usesBlocks = usesBlocks;
-        // The lower part gets the new log because it is usually the smaller part: a merge takes many small ones off.
+        // The lower part gets the new log because that part is usually smaller: a merge splits off
+        // many small slot ranges from the lower end.
         upper.changes = changes;
         changes = changes.removeSlotsBelow(slot);
         lastSlot = slot - 1;
@@ -197,7 +201,7 @@ final class History {
         save();
     }
 
-    /** Returns the position after which all future changes come, and no past change. */
+    /** Returns the position that separates all past changes from all future changes. */
     ChangePosition head() {
         return changes.isEmpty() ? floor : floor.max(changes.newestPosition());
     }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * Changing a constant of this class changes how the log is applied. The public methods are thread-safe.
  */
 public final class HistoryLimits {
-    /** Adds up to 64 MiB over all slots of the cluster. */
+    /** The built-in limit per slot, which adds up to 64 MiB over all slots of the cluster. */
     private static final long BYTES_PER_SLOT = 4 << 10;
 
     private static final long LEAST_BUILT_IN_BYTES = 2 << 20;

@@ -26,8 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The intents of a shard, and the locks that they hold on keys and key ranges. Any thread may ask what blocks a key or
- * a range. Everything else must be used on the apply thread.
+ * The intents of a shard, and the locks that they hold on keys and key ranges. An intent holds the requirements and
+ * pending writes that a transaction has prepared in one slot. Any thread may look up the transaction that blocks a key
+ * or a range. All other methods must be called on the apply thread.
  *
  * <p>Whether a shared lock blocks a reader depends on the time, because the locked key may have expired. A query must
  * pass the later of its read time and the log time.
@@ -258,7 +259,7 @@ public final class Intents {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns one element for each intent. */
+    /** Returns a blocker for each intent in the shard. */
     public Stream<Blocker> all(long nowMillis) {
         return intents.values().stream().map(intent -> intent.asBlocker(nowMillis));
     }
