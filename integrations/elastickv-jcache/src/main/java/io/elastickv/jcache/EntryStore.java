@@ -10,15 +10,16 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
-import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.PendingLoads.Load;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import javax.cache.CacheException;
 import javax.cache.configuration.Configuration;
 import javax.cache.event.EventType;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the entries of a cache in the cache's map. */
 final class EntryStore<K, V> {
-    private static final java.time.Duration PROCESSOR_TIMEOUT = java.time.Duration.ofSeconds(Calls.PATIENCE_SECONDS);
+    private static final java.time.Duration PATIENCE = java.time.Duration.ofSeconds(Calls.PATIENCE_SECONDS);
+    private static final java.time.Duration PROBE_TIMEOUT = java.time.Duration.ofSeconds(1);
 
     final DistributedMap<Bytes, Bytes> map;
     final long origin = new SecureRandom().nextLong();
@@ -95,15 +97,41 @@ final class EntryStore<K, V> {
             BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
         Bytes at = map.storeKey(key);
         List<Bytes> declared = load == null ? List.of(at) : List.of(at, loads.markerOf(key));
-        KeyValueStore store = mayBeSlow ? node.store().withTimeout(PROCESSOR_TIMEOUT) : node.store();
-        return Calls.get(() -> store.transact(
-                declared,
-                transaction -> body.apply(
-                        transaction,
-                        transaction
-                                .getVersioned(at)
-                                .map(found -> new Versioned<>(found.value(), found.version(), found.expiresAt()))
-                                .orElse(null))));
+        Function<Transaction, R> onEntry = transaction -> body.apply(
+                transaction,
+                transaction
+                        .getVersioned(at)
+                        .map(found -> new Versioned<>(found.value(), found.version(), found.expiresAt()))
+                        .orElse(null));
+        return Calls.get(() -> mayBeSlow
+                ? node.store().withTimeout(PATIENCE).transact(declared, onEntry)
+                : transactPatiently(declared, onEntry));
+    }
+
+    /**
+     * Runs a transaction that may have to wait for slow entry processors. The transaction fails after the store's
+     * timeout if the shard is unavailable, but gets more time if the shard answers.
+     */
+    private <R> R transactPatiently(List<Bytes> declared, Function<Transaction, R> body) {
+        long startNanos = System.nanoTime();
+        try {
+            return node.store().transact(declared, body);
+        } catch (OverloadedException | UnavailableException notApplied) {
+            java.time.Duration left = PATIENCE.minusNanos(System.nanoTime() - startNanos);
+            if (left.compareTo(PROBE_TIMEOUT) < 0 || !isReadable(declared.get(0))) {
+                throw notApplied;
+            }
+            return node.store().withTimeout(left).transact(declared, body);
+        }
+    }
+
+    private boolean isReadable(Bytes storeKey) {
+        try {
+            node.store().withTimeout(PROBE_TIMEOUT).metadata(storeKey);
+            return true;
+        } catch (ElastickvException e) {
+            return false;
+        }
     }
 
     /**

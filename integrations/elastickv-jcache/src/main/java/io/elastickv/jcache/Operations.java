@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>Cache loaders and cache writers may be slow and have side effects, so they never run inside a transaction. An
  * operation that may call application code therefore runs before its transaction, which then stores the result if the
  * entry is unchanged. An entry processor that has lost against another node runs again inside the transaction, where
- * the store guarantees progress.
+ * the store locks the key after repeated conflicts.
  */
 final class Operations<K, V> {
     enum Mode {
@@ -125,6 +125,11 @@ final class Operations<K, V> {
         return new Outcome<>(result, apply(transaction, at, found, changeOf(draft), null, startNanos));
     }
 
+    /**
+     * Runs an operation before its transaction. The store repeats the transaction after a conflict. The operation
+     * starts again here only if it needs a new call of the loader or the writer. A new load needs a new marker, which
+     * must be committed before the loader is called and therefore cannot be written by the same transaction.
+     */
     private <R> R runOutside(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
         long startNanos = System.nanoTime();
         Bytes at = store.encodeKey(key);
