@@ -2,17 +2,23 @@ package io.elastickv.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.Limits;
+import io.elastickv.api.Transaction;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -110,6 +116,63 @@ class RedisContentionIT {
         } finally {
             cluster.setClockOffset(follower, Duration.ZERO);
         }
+    }
+
+    @Test
+    void watchSeesTheChangesOfEarlierTransactionsInTheSameCommit() throws IOException {
+        Bytes key = Bytes.utf8("shared");
+        Bytes value = Bytes.utf8("v");
+        List<Consumer<Transaction>> changes = List.of(
+                transaction -> transaction.put(key, value),
+                transaction -> transaction.expire(key, Expiry.after(Duration.ofHours(1))),
+                transaction -> transaction.expire(key, Expiry.at(Instant.ofEpochMilli(1))),
+                transaction -> transaction.delete(key));
+        try (RawClient client = new RawClient(adapters.get(0).address())) {
+            for (Consumer<Transaction> change : changes) {
+                client.inline("SET shared v");
+                client.inline("WATCH shared");
+                client.inline("MULTI");
+                client.inline("APPEND shared x");
+                assertThat(sendBehind(0, key, change, client, "EXEC")).isEqualTo("*-1\r\n");
+            }
+        }
+    }
+
+    @Test
+    void anAppendDoesNotExtendAValueThatHasExpiredByTheLeadersClock() throws IOException {
+        int follower = (cluster.awaitLeaderOf(0) + 1) % 3;
+        Bytes key = Bytes.utf8("dead");
+        Expiry past = Expiry.at(Instant.now().minus(Duration.ofMinutes(30)));
+        cluster.setClockOffset(follower, Duration.ofHours(-1));
+        try (RawClient client = new RawClient(adapters.get(follower).address())) {
+            String reply =
+                    sendBehind(follower, key, transaction -> transaction.put(key, key, past), client, "APPEND dead x");
+
+            assertThat(reply).isEqualTo(":1\r\n");
+            assertThat(client.inline("GET dead")).isEqualTo("$1\r\nx\r\n");
+        } finally {
+            cluster.setClockOffset(follower, Duration.ZERO);
+        }
+    }
+
+    /** Holds up a key's queue until a change and a command wait in it together, and returns the command's reply. */
+    private static String sendBehind(
+            int node, Bytes key, Consumer<Transaction> change, RawClient client, String command) throws IOException {
+        CompletableFuture<Boolean> proceed = new CompletableFuture<>();
+        AsyncKeyValueStore store = cluster.node(node).asyncStore().withTimeout(Duration.ofSeconds(20));
+        CompletableFuture<Boolean> blocking = store.transact(List.of(key), transaction -> proceed.join());
+        CompletableFuture<Boolean> earlier = store.transact(List.of(key), transaction -> {
+            change.accept(transaction);
+            return true;
+        });
+        try {
+            client.send(command + "\r\n");
+            assertThat(client.isSilentFor(Duration.ofMillis(200))).isTrue();
+        } finally {
+            proceed.complete(true);
+        }
+        CompletableFuture.allOf(blocking, earlier).join();
+        return client.reply();
     }
 
     private static String exec(RawClient client, String... commands) throws IOException {

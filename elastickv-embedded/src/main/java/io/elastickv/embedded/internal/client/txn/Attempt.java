@@ -78,6 +78,16 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
+     * Returns the time to assume when deciding whether an expiry time may have passed for the leader of a key's shard.
+     * If the leader has not reported its clock and this node is not expected to be the leader, any time may have
+     * passed.
+     */
+    long latestLeaderMillis(Bytes key) {
+        long reported = draft.reads.leaderMillis(key);
+        return reported != 0 || unconfirmed ? Math.max(reported, wallMillis()) : Long.MAX_VALUE;
+    }
+
+    /**
      * Derives the leader's clock from a key that has an expiry, because the queries of earlier cluster versions do not
      * report that clock. Blocks at most once per attempt.
      */

@@ -88,7 +88,7 @@ final class Draft {
     }
 
     /** Adds a write of a call that has finished. */
-    void add(Bytes key, Write write, long wallMillis) {
+    void add(Bytes key, Write write, long nowMillis) {
         if (ReservedKeys.isSystem(UnsafeBytes.array(key))) {
             Write replaced = systemWrites.put(key, write);
             bytes += write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes());
@@ -98,7 +98,7 @@ final class Draft {
         steps.add(write.toStep(key));
         bytes += key.length() + write.valueBytes();
         hasImminentExpiry |= write.expiry instanceof ExpiryChange.At at
-                ? at.epochMillis() <= wallMillis + IMMINENT_EXPIRY_MILLIS
+                ? at.epochMillis() <= nowMillis || at.epochMillis() - nowMillis <= IMMINENT_EXPIRY_MILLIS
                 : write.expiry instanceof ExpiryChange.After after && after.millis() <= 0;
     }
 

@@ -308,7 +308,8 @@ final class DraftTransaction implements Transaction {
         long wallMillis = attempt.wallMillis();
         tombstones.forEach(
                 (key, value) -> draft.add(key, new Draft.Write(value, ExpiryChange.NEVER, 0, false), wallMillis));
-        writes.forEach((key, write) -> draft.add(key, write, wallMillis));
+        writes.forEach((key, write) -> draft.add(
+                key, write, write.expiry() instanceof ExpiryChange.At ? attempt.latestLeaderMillis(key) : wallMillis));
         draft.fences.addAll(fences);
     }
 
