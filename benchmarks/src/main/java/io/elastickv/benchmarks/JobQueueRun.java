@@ -23,6 +23,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private static final int CALLERS = 16;
     private static final int PUT_KEYS = 1_000;
     private static final String FUNCTION = "add-job";
+    private static final String OVERWRITING_FUNCTION = "overwrite-job";
     private static final Codec<Long> NUMBERS = Codecs.int64();
     private static final Bytes JOB = Workload.value(0, 200);
     private static final Bytes LIST = Workload.value(1, 500);
@@ -32,7 +33,11 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
 
     private static final int FIRST_WRITTEN_LIST = 3;
 
-    /** Compares the function on keys of one slot with plain puts to that slot, and returns the number of failures. */
+    /**
+     * Compares the function on keys of one slot with plain puts to that slot, and returns the number of failures. The
+     * puts overwrite 1,000 keys in turn. One variant of the function does the same with its jobs, and the other variant
+     * lets the store grow with every call.
+     */
     long withinSlot() throws InterruptedException {
         System.out.println("A function over 7 keys of one slot, " + CALLERS + " callers");
         register();
@@ -41,12 +46,19 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
         Bytes[] keys = Stream.of(Workload.keys(PUT_KEYS))
                 .map(key -> Bytes.utf8(queue + key.toUtf8()))
                 .toArray(Bytes[]::new);
-        Series function = calls("function", queue);
+        Series function = calls("function that adds new jobs", queue);
         Series puts =
                 series("plain puts", i -> cluster.nodeFor(i).asyncStore().put(keys[(int) (i % keys.length)], value));
-        turns.withWarmupTimes(2).measure(List.of(function, puts));
+        String ring = "{queue}:ring:";
+        List<Bytes> ringKeys = sharedKeys(ring);
+        Bytes ringPrefix = Bytes.utf8(ring);
+        Series overwriting = series(
+                "function that overwrites 1,000 jobs in turn",
+                i -> cluster.nodeFor(i).functions().transactAsync(OVERWRITING_FUNCTION, ringKeys, ringPrefix));
+        turns.withWarmupTimes(2).measure(List.of(overwriting, puts, function));
+        overwriting.printRatioTo(puts);
         function.printRatioTo(puts);
-        return puts.failed() + countFailures(function, queue);
+        return puts.failed() + countFailures(function, queue) + countFailures(overwriting, ring);
     }
 
     /**
@@ -90,6 +102,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private void register() {
         for (ElastickvNode node : cluster.nodes()) {
             node.functions().registerTransaction(FUNCTION, JobQueueRun::addJob);
+            node.functions().registerTransaction(OVERWRITING_FUNCTION, JobQueueRun::overwriteJob);
         }
     }
 
@@ -108,13 +121,31 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     }
 
     private static Bytes addJob(Transaction tx, List<Bytes> keys, Bytes jobPrefix) {
-        long id = tx.get(keys.get(0)).map(NUMBERS::decode).orElse(0L) + 1;
-        tx.put(keys.get(0), NUMBERS.encode(id));
+        long id = nextId(tx, keys);
         Bytes job =
                 keys.size() > SHARED_KEYS.size() ? keys.get(SHARED_KEYS.size()) : Bytes.utf8(jobPrefix.toUtf8() + id);
         if (tx.get(job).isPresent()) {
             throw new IllegalStateException("job " + id + " already exists");
         }
+        return storeJob(tx, keys, job, id);
+    }
+
+    private static Bytes overwriteJob(Transaction tx, List<Bytes> keys, Bytes jobPrefix) {
+        long id = nextId(tx, keys);
+        Bytes job = Bytes.utf8(jobPrefix.toUtf8() + id % PUT_KEYS);
+        if (tx.get(job).isPresent() != (id > PUT_KEYS)) {
+            throw new IllegalStateException("job " + id + " does not replace the expected job");
+        }
+        return storeJob(tx, keys, job, id);
+    }
+
+    private static long nextId(Transaction tx, List<Bytes> keys) {
+        long id = tx.get(keys.get(0)).map(NUMBERS::decode).orElse(0L) + 1;
+        tx.put(keys.get(0), NUMBERS.encode(id));
+        return id;
+    }
+
+    private static Bytes storeJob(Transaction tx, List<Bytes> keys, Bytes job, long id) {
         tx.put(job, JOB);
         for (int i = 1; i < SHARED_KEYS.size(); i++) {
             tx.get(keys.get(i));

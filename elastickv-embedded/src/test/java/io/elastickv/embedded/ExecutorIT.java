@@ -23,11 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -277,5 +280,41 @@ final class ExecutorIT extends ServicesFixture {
         assertThatThrownBy(() -> node.store().transact(List.of(b("elsewhere")), body))
                 .isInstanceOf(InvalidRequestException.class)
                 .hasMessageContaining("split it into smaller transactions");
+    }
+
+    @Test
+    void overwrittenPutsOfASharedCommitStayOutOfTheLog() {
+        Bytes key = b("overwritten");
+        Bytes value = Bytes.copyOf(new byte[2_000]);
+        CountDownLatch proceed = occupy(node.store(), key);
+        List<CompletableFuture<Boolean>> calls = IntStream.range(0, 100)
+                .mapToObj(i -> node.store().async().transact(List.of(key), transaction -> {
+                    transaction.put(key, value, i == 0 ? Expiry.after(Duration.ofHours(1)) : Expiry.keep());
+                    return true;
+                }))
+                .toList();
+        long logBytes = node.metrics().logBytes();
+        proceed.countDown();
+        calls.forEach(CompletableFuture::join);
+
+        assertThat(node.metrics().logBytes() - logBytes).isLessThan(50L * value.length());
+        assertThat(node.store().get(key).orElseThrow().expiresAt()).isPresent();
+    }
+
+    @Test
+    void contendedTransactionsWithoutDeclaredKeysShareCommits() {
+        Bytes key = b("learned");
+        Set<Long> versions = ConcurrentHashMap.newKeySet();
+        List<CompletableFuture<Long>> calls = IntStream.range(0, 300)
+                .mapToObj(i -> node.store().async().transact(transaction -> {
+                    transaction.getVersioned(key).ifPresent(found -> versions.add(found.version()));
+                    return add(transaction, key, 1);
+                }))
+                .toList();
+
+        assertThat(calls.stream().map(CompletableFuture::join).collect(Collectors.toSet()))
+                .hasSize(300);
+        assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(b("300"));
+        assertThat(versions).as("one version for each commit").hasSizeLessThan(200);
     }
 }

@@ -180,6 +180,18 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
+    /**
+     * Requires that no watch selects the key, because the batch leaves out some changes of the key. This condition may
+     * be used only for a whole batch, not for a single write.
+     */
+    record Unwatched() implements Precondition {
+
+        @Override
+        public int type() {
+            return 9;
+        }
+    }
+
     /** Reads a precondition's type code and fields. */
     static Precondition read(ByteReader in) {
         int type = in.getByte();
@@ -199,6 +211,7 @@ public sealed interface Precondition extends Encodable {
                         in.getVarint(),
                         in.getLong());
             case 8 -> new RangeLocked(KeyBounds.read(in));
+            case 9 -> new Unwatched();
             default -> throw new MalformedMessageException("unknown precondition type " + type);
         };
     }

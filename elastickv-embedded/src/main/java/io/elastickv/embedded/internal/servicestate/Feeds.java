@@ -215,8 +215,16 @@ public final class Feeds {
     }
 
     /** Returns whether the shard has no watch registration. */
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return feeds.isEmpty();
+    }
+
+    /** Returns whether a watch with an unexpired registration selects the key. */
+    public boolean isWatched(int slot, byte[] key) {
+        List<History> found = new ArrayList<>(0);
+        withoutPrevious.forEachHistoryOf(slot, key, found::add);
+        withPrevious.forEachHistoryOf(slot, key, found::add);
+        return found.stream().anyMatch(history -> history.expiresAtMillis > entries.now());
     }
 
     /** Returns whether a watch that reports previous values selects the key. */

@@ -310,6 +310,9 @@ final class CommandExecutor {
         if (requirement.condition() instanceof Precondition.Held held) {
             return system.leases.isHeld(requirement.key(), held.token());
         }
+        if (requirement.condition() instanceof Precondition.Unwatched) {
+            return !system.feeds.isWatched(slot, requirement.key());
+        }
         if (requirement.condition() instanceof Precondition.OnRange range) {
             return RangeConditions.holds(store, slot, range, now);
         }

@@ -41,6 +41,7 @@ final class TransactionReadSamples {
                         List.of(258)),
                 new TransactionAnswer.Divided(5),
                 new Precondition.RangeLocked(bounds),
+                new Precondition.Unwatched(),
                 new Precondition.RangeUnchanged(bounds, 2, 3, 4, -5),
                 new Command.AtomicBatch(
                         List.of(new Command.Requirement(b("a"), new Precondition.RangeLocked(bounds))), List.of()));

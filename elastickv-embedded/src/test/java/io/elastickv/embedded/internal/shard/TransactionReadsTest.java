@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.KeyBounds;
+import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.Precondition.RangeUnchanged;
 import io.elastickv.embedded.internal.command.Query;
@@ -24,6 +25,7 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.command.TransactionQuery.Check;
+import io.elastickv.embedded.internal.command.WatchCommand;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import java.util.HexFormat;
 import java.util.List;
@@ -224,5 +226,16 @@ final class TransactionReadsTest {
                 .isEqualTo("0112090a00000101" + "0101" + "000293cf");
         assertThat(HexFormat.of().formatHex(QueryCodec.encode(new TransactionAnswer.Divided(5))))
                 .isEqualTo("011305");
+    }
+
+    @Test
+    void aBatchCanRequireThatNoWatchSelectsAKey() {
+        shard.apply(new WatchCommand(SLOT, new KeySelector(b("{a}1"), false)));
+
+        assertThat(List.of("{a}1x", "{a}2"))
+                .map(key -> shard.apply(new Command.AtomicBatch(
+                        List.of(new Command.Requirement(b(key), new Precondition.Unwatched())), List.of())))
+                .map(result -> ((CommandResult.BatchDone) result).applied())
+                .containsExactly(false, true);
     }
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Fences;
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,12 +38,14 @@ final class Attempt implements AutoCloseable {
     private final Coordinators coordinators;
     private final Coordinator coordinator;
     private final long deadlineNanos;
+    private final boolean first;
     private final KeyLocks.Purpose purpose;
     private final @Nullable KeyLocks locks;
 
     private @Nullable RangeLocks rangeLocks;
     private OptionalLong leaderClockOffset = OptionalLong.empty();
     private boolean conflicted;
+    private long readNanos;
 
     /** Whether the reads may be outdated or inconsistent, so that even a read-only draft needs a commit. */
     private boolean unconfirmed;
@@ -50,19 +54,20 @@ final class Attempt implements AutoCloseable {
 
     /**
      * @param store completes futures on event loops, and waits for room in the node's admission
-     * @param beganMillis the start of the first attempt, which decides who goes first in a conflict
+     * @param history the earlier attempts, of which the start decides who goes first in a conflict
      * @param locking the kind of lock to take on each key that a body reads, or null to take no locks
      */
     Attempt(
             Store store,
             Coordinators coordinators,
-            long beganMillis,
+            ConflictHistory history,
             long deadlineNanos,
             KeyLocks.@Nullable Purpose locking) {
         this.store = store;
+        this.first = history.conflicts() == 0;
         this.coordinators = coordinators;
         this.deadlineNanos = deadlineNanos;
-        this.coordinator = coordinators.begin(store, beganMillis, deadlineNanos);
+        this.coordinator = coordinators.begin(store, history.beganMillis(), deadlineNanos);
         this.purpose = locking == null ? KeyLocks.Purpose.READ : locking;
         this.locks = locking == null ? null : new KeyLocks(store, coordinator, deadlineNanos);
     }
@@ -186,8 +191,16 @@ final class Attempt implements AutoCloseable {
      */
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
         CallbackBatcher.beforeBlocking();
-        return (locks == null || store.await(false, here -> lock(keys, key -> false)))
+        long startNanos = store.nanoTime();
+        boolean consistent = (locks == null || store.await(false, here -> lock(keys, key -> false)))
                 && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here, keys, maxValueBytes));
+        readNanos += store.nanoTime() - startNanos;
+        return consistent;
+    }
+
+    /** Returns the total time for which bodies have waited for keys. */
+    long readNanos() {
+        return readNanos;
     }
 
     /**
@@ -240,7 +253,7 @@ final class Attempt implements AutoCloseable {
     /** Commits the draft. The result is false after a conflict, or if a fence is not held. */
     CompletableFuture<Boolean> commit() {
         return Futures.guarded(() -> {
-            SlotBatches batches = draft.toBatches();
+            SlotBatches batches = draft.toBatches(this::isProbablyUnwatched);
             return coordinator.commit(batches).thenApply(result -> {
                 boolean applied = TwoPhaseCommit.isApplied(result);
                 if (applied && locks != null) {
@@ -249,6 +262,13 @@ final class Attempt implements AutoCloseable {
                 return applied;
             });
         });
+    }
+
+    /** Asks the local replica. A wrong answer costs one conflict, after which all writes are sent. */
+    private boolean isProbablyUnwatched(Bytes key) {
+        ShardStateMachine replica =
+                first && store.isActive(ClusterVersion.THIRD) ? store.localReplica(KeySlot.of(key)) : null;
+        return replica != null && !replica.system().feeds.usage().isWatched();
     }
 
     /** Returns the first of the draft's fences that is certainly not held any more. Never fails. */

@@ -30,6 +30,11 @@ final class CallBatch {
     private static final long MAX_BYTES = 256 << 10;
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
+    /** A contended transaction shares commits only within these limits, because other bodies then wait for it. */
+    private static final long MAX_SHARED_BODY_NANOS = 5_000_000L;
+
+    private static final int MAX_LEARNED_KEYS = 64;
+
     final CallQueue queue;
 
     private final CallExecutor executor;
@@ -40,7 +45,7 @@ final class CallBatch {
     /** The calls that were waiting when the batch started. */
     private final List<QueuedCall<?>> expected;
 
-    private final Set<Bytes> declaredKeys = new LinkedHashSet<>();
+    final Set<Bytes> declaredKeys = new LinkedHashSet<>();
     private final List<QueuedCall<?>> calls = new ArrayList<>();
     private final QueuedCall.Kind kind;
     private final int maxCalls;
@@ -48,6 +53,9 @@ final class CallBatch {
     private final long deadlineNanos;
     private final Attempt attempt;
     private long runningUntilNanos;
+
+    /** For a transaction that runs alone, the time that its body has taken apart from reads. */
+    private long bodyNanos;
 
     /** The call whose body is running or about to run. Whoever clears this reference continues the batch. */
     private final AtomicReference<@Nullable QueuedCall<?>> running = new AtomicReference<>();
@@ -73,7 +81,7 @@ final class CallBatch {
             latest = call.deadlineNanos - latest > 0 ? call.deadlineNanos : latest;
         }
         this.deadlineNanos = latest;
-        this.attempt = new Attempt(store, executor.coordinators, history.beganMillis(), deadlineNanos, locking());
+        this.attempt = new Attempt(store, executor.coordinators, history, deadlineNanos, locking());
     }
 
     private KeyLocks.@Nullable Purpose locking() {
@@ -159,7 +167,9 @@ final class CallBatch {
     /** Runs a body, and returns false if the batch was abandoned meanwhile. */
     private boolean run(QueuedCall<?> call) {
         if (running.get() == call) {
+            long startNanos = store.nanoTime();
             call.run(attempt);
+            bodyNanos = store.nanoTime() - startNanos - attempt.readNanos();
         }
         return running.compareAndSet(call, null);
     }
@@ -178,7 +188,7 @@ final class CallBatch {
         if (!attempt.needsCommit()) {
             confirm();
         } else if (shouldHaveLocked()) {
-            retry(history.after(attempt.draft, true, true), 0);
+            retryOrShare(history.after(attempt.draft, true, true), 0);
         } else if (!calls.stream().allMatch(QueuedCall::beginCommit)) {
             retry(history, 0);
         } else {
@@ -222,11 +232,10 @@ final class CallBatch {
     private void confirm() {
         // The locks must not hold up the eviction for which a call may wait.
         attempt.close();
-        if (attempt.hadToWait()) {
+        if (attempt.hadToWait() || (calls.size() > 1 && calls.stream().anyMatch(QueuedCall::hasLearnedKeys))) {
             contended.waited(attempt.draft.writtenKeys(), history.id(), store.nanoTime());
         }
-        calls.forEach(call -> call.confirm(store));
-        executor.batchSucceeded(this, store.nanoTime() - beganNanos);
+        executor.batchSucceeded(this, calls, store.nanoTime() - beganNanos);
     }
 
     private void retryAfterConflict(boolean complete) {
@@ -239,7 +248,25 @@ final class CallBatch {
         }
         // The first attempt with locks waits in the leader's queue, so it needs no pause.
         boolean queuesAtLeader = next.needsLocks() && !attempt.isLocking();
-        retry(next, queuesAtLeader ? 0 : store.scheduler().backoffNanos(history.conflicts()));
+        retryOrShare(next, queuesAtLeader ? 0 : store.scheduler().backoffNanos(history.conflicts()));
+    }
+
+    private void retryOrShare(ConflictHistory next, long pauseNanos) {
+        Set<Bytes> keys = new LinkedHashSet<>(next.readKeys());
+        keys.addAll(next.writtenKeys());
+        boolean shares = kind == QueuedCall.Kind.ALONE
+                && next.mustLock()
+                && calls.size() == 1
+                && bodyNanos < MAX_SHARED_BODY_NANOS
+                && keys.size() <= MAX_LEARNED_KEYS
+                && !attempt.draft.reads.hasUsedRanges();
+        if (shares) {
+            attempt.close();
+            calls.get(0).commitRefused();
+            executor.share(calls.get(0), List.copyOf(keys));
+        } else {
+            retry(next, pauseNanos);
+        }
     }
 
     private void retry(ConflictHistory next, long pauseNanos) {

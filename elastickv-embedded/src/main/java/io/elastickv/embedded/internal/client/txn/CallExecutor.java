@@ -11,12 +11,12 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,16 +38,6 @@ public final class CallExecutor {
 
     private static final int CALL_OVERHEAD_BYTES = 1024;
 
-    /** The queue that serves a declared key, and the number of unanswered calls that have declared the key. */
-    private static final class KeyUse {
-        final CallQueue queue;
-        int calls;
-
-        KeyUse(CallQueue queue) {
-            this.queue = queue;
-        }
-    }
-
     final Store store;
     final Coordinators coordinators;
     final ContendedKeys contended = new ContendedKeys();
@@ -58,7 +48,7 @@ public final class CallExecutor {
     private final AtomicLong committingBytes = new AtomicLong();
 
     // Guarded by this.
-    private final Map<Bytes, KeyUse> keysInUse = new HashMap<>();
+    private final CallQueues queues = new CallQueues();
     private long arrivals;
 
     public CallExecutor(Store store, Coordinators coordinators) {
@@ -68,7 +58,7 @@ public final class CallExecutor {
 
     /** Returns whether an unanswered call on this node has declared one of the keys. */
     public synchronized boolean isBusy(List<Bytes> keys) {
-        return keys.stream().anyMatch(keysInUse::containsKey);
+        return keys.stream().anyMatch(queues::isInUse);
     }
 
     /** Returns whether calls on this node or on other nodes are competing for one of the keys. */
@@ -138,17 +128,21 @@ public final class CallExecutor {
                 + argumentBytes
                 + call.keys.stream().mapToLong(Bytes::length).sum();
         pendingBytes.addAndGet(bytes);
-        Runnable cancelTimer = store.after(
+        Runnable cancelTimer = expireAtDeadline(call);
+        return submit(call, () -> {
+            cancelTimer.run();
+            pendingBytes.addAndGet(-bytes);
+        });
+    }
+
+    private Runnable expireAtDeadline(QueuedCall<?> call) {
+        return store.after(
                 call.deadlineNanos - store.nanoTime(),
                 () -> call.expire(
                         store.hasEnded()
                                 ? "the node is closed"
                                 : "the call timed out because the shard did not answer or a function"
                                         + " on the same key is slow"));
-        return submit(call, () -> {
-            cancelTimer.run();
-            pendingBytes.addAndGet(-bytes);
-        });
     }
 
     private static OverloadedException tooManyCalls() {
@@ -173,16 +167,10 @@ public final class CallExecutor {
 
     /** @param onEnd runs when the call has been answered or cancelled */
     <T extends @Nullable Object> CompletableFuture<T> submit(QueuedCall<T> call, Runnable onEnd) {
-        CallQueue queue;
-        boolean idle;
-        synchronized (this) {
-            queue = enqueue(call);
-            idle = queue.runningBatches == 0;
-            queue.runningBatches += idle ? 1 : 0;
-        }
+        Runnable start = enqueue(call);
         Runnable ended = () -> {
             onEnd.run();
-            remove(call, queue);
+            remove(call);
             CallBatch batch = call.batch;
             // A body that never returns keeps its batch's calls in memory, and must not keep later batches as well.
             call.batch = null;
@@ -191,27 +179,44 @@ public final class CallExecutor {
             }
         };
         Futures.consume(call.answer, answer -> ended.run(), failure -> ended.run());
-        if (idle) {
-            startBatch(queue);
-        }
+        start.run();
         return call.answer;
     }
 
-    private CallQueue enqueue(QueuedCall<?> call) {
-        call.arrival = ++arrivals;
-        CallQueue joined = null;
-        for (Bytes key : claimedKeys(call)) {
-            KeyUse use = keysInUse.get(key);
-            if (use != null) {
-                joined = joined == null ? use.queue.current() : joined.mergeWith(use.queue.current());
+    /**
+     * Moves a transaction that has run alone into the shared queue of the keys that it has used, so that contended
+     * transactions share commits too.
+     */
+    void share(QueuedCall<?> call, List<Bytes> keys) {
+        Runnable start;
+        synchronized (this) {
+            if (call.answer.isDone()) {
+                return;
             }
+            call.kind = QueuedCall.Kind.SHARED;
+            call.keys = keys;
+            start = enqueue(call);
         }
-        CallQueue queue = joined != null ? joined : new CallQueue(newHistory());
-        for (Bytes key : claimedKeys(call)) {
-            keysInUse.computeIfAbsent(key, any -> new KeyUse(queue)).calls++;
-        }
+        // From now on the call waits for other bodies, so it needs a timer.
+        Runnable cancelTimer = expireAtDeadline(call);
+        Futures.consume(call.answer, answer -> cancelTimer.run(), failure -> cancelTimer.run());
+        start.run();
+    }
+
+    /** Adds a call to its queue. The result starts a batch if necessary, and must be run without the lock. */
+    private synchronized Runnable enqueue(QueuedCall<?> call) {
+        CallQueue existing = queues.mergeQueuesOf(claimedKeys(call));
+        CallQueue queue = existing != null ? existing : new CallQueue(newHistory());
+        queues.retain(claimedKeys(call), queue);
+        call.queue = queue;
+        call.arrival = ++arrivals;
         queue.waiting.put(call.arrival, call);
-        return queue;
+        if (queue.runningBatches == 0) {
+            queue.runningBatches++;
+            return () -> startBatch(queue);
+        }
+        Gathering complete = queue.callArrived();
+        return complete == null ? () -> {} : () -> endGathering(complete);
     }
 
     private static List<Bytes> claimedKeys(QueuedCall<?> call) {
@@ -222,11 +227,9 @@ public final class CallExecutor {
         return ConflictHistory.empty(++arrivals, coordinators.nowMillis());
     }
 
-    private synchronized void remove(QueuedCall<?> call, CallQueue queue) {
-        queue.current().waiting.remove(call.arrival);
-        for (Bytes key : claimedKeys(call)) {
-            keysInUse.computeIfPresent(key, (same, use) -> --use.calls == 0 ? null : use);
-        }
+    private synchronized void remove(QueuedCall<?> call) {
+        Objects.requireNonNull(call.queue).current().waiting.remove(call.arrival);
+        queues.release(claimedKeys(call));
     }
 
     /** Starts the next batch of a queue. The caller has counted the batch in {@link CallQueue#runningBatches}. */
@@ -294,13 +297,39 @@ public final class CallExecutor {
         queue.current().singleCalls = calls;
     }
 
-    void batchSucceeded(CallBatch batch, long batchNanos) {
+    /** Answers the calls of a batch, and starts the next batch at once or after a {@link Gathering}. */
+    void batchSucceeded(CallBatch batch, List<QueuedCall<?>> calls, long batchNanos) {
+        Gathering gathering;
         synchronized (this) {
             CallQueue queue = batch.queue.current();
             queue.history = newHistory();
             queue.lastBatchNanos = batchNanos;
+            gathering = queue.beginGathering(batch.declaredKeys, calls.size());
+            if (gathering != null) {
+                queues.retain(gathering.keys, queue);
+            }
         }
-        startBatch(batch.queue);
+        if (gathering != null) {
+            gathering.cancelTimer =
+                    store.after(Math.min(batchNanos, Gathering.MAX_NANOS), () -> endGathering(gathering));
+        }
+        calls.forEach(call -> call.confirm(store));
+        if (gathering == null) {
+            startBatch(batch.queue);
+        }
+    }
+
+    private void endGathering(Gathering gathering) {
+        synchronized (this) {
+            if (gathering.ended) {
+                return;
+            }
+            gathering.ended = true;
+            gathering.queue.current().gatheringEnded(gathering);
+            queues.release(gathering.keys);
+        }
+        gathering.cancelTimer.run();
+        startBatch(gathering.queue);
     }
 
     /** Returns the batch's unanswered calls to their places in the queue, and starts another batch after a pause. */

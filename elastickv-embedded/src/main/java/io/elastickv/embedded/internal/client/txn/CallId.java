@@ -18,7 +18,7 @@ import java.time.Duration;
  */
 public record CallId(long caller, int channel, long sequence, long endedBelow, boolean repeated) implements Writable {
 
-    /** The time after a call's start during which the caller may repeat it. Results are kept five times as long. */
+    /** The time after a call's start during which the caller may repeat it. */
     public static final Duration REPEAT_WINDOW = Duration.ofMinutes(2);
 
     public CallId asRepeated() {

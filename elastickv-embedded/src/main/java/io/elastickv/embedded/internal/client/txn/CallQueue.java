@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.client.txn;
 
+import io.elastickv.api.Bytes;
+import java.util.Collection;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * {@link CallBatch} at a time. Guarded by the lock of the {@link CallExecutor}.
  */
 final class CallQueue {
+
+    private static final int MAX_BATCHES_WITHOUT_GATHERING = 32;
 
     final NavigableMap<Long, QueuedCall<?>> waiting = new TreeMap<>();
 
@@ -22,6 +26,14 @@ final class CallQueue {
 
     /** The number of calls that must still be committed one at a time because their shared commit was rejected. */
     int singleCalls;
+
+    private @Nullable Gathering gathering;
+
+    /** The number of batches after which the queue does not wait, because its callers did not return last time. */
+    private int batchesWithoutGathering;
+
+    /** The next value of {@link #batchesWithoutGathering}, which grows while waiting remains futile. */
+    private int nextPause;
 
     private @Nullable CallQueue mergedInto;
 
@@ -52,7 +64,36 @@ final class CallQueue {
         waiting.putAll(other.waiting);
         other.waiting.clear();
         runningBatches += other.runningBatches;
+        gathering = gathering != null ? gathering : other.gathering;
         other.mergedInto = this;
         return this;
+    }
+
+    /** Begins to wait for the callers of a finished batch. Returns null if waiting is unlikely to be worthwhile. */
+    @Nullable
+    Gathering beginGathering(Collection<Bytes> keys, int answeredCalls) {
+        if (batchesWithoutGathering > 0) {
+            batchesWithoutGathering--;
+            return null;
+        }
+        int callers = answeredCalls + waiting.size();
+        if (answeredCalls == 0 || callers < 2 || callers > CallBatch.MAX_CALLS || runningBatches > 1) {
+            return null;
+        }
+        gathering = new Gathering(this, keys, answeredCalls);
+        return gathering;
+    }
+
+    /** Counts a new call, and returns the gathering that the call has completed, if any. */
+    @Nullable
+    Gathering callArrived() {
+        return gathering != null && ++gathering.arrivedCalls == gathering.answeredCalls ? gathering : null;
+    }
+
+    void gatheringEnded(Gathering ended) {
+        gathering = gathering == ended ? null : gathering;
+        boolean futile = 2 * ended.arrivedCalls < ended.answeredCalls;
+        batchesWithoutGathering = futile ? nextPause : 0;
+        nextPause = futile ? Math.min(2 * nextPause + 1, MAX_BATCHES_WITHOUT_GATHERING) : 0;
     }
 }

@@ -8,18 +8,24 @@ import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The uncommitted state of one attempt: the keys that its calls have read, and the writes of the calls that have
- * finished. Each call sees the writes of the calls before it. Every call's writes are committed as separate steps, so
- * that watches see each change. Only one thread at a time may use an instance.
+ * finished. Each call sees the writes of the calls before it. Unless a key is known to have no watch, each call's
+ * writes are committed as separate steps, so that watches see each change. Only one thread at a time may use an
+ * instance.
  */
 final class Draft {
 
@@ -119,13 +125,39 @@ final class Draft {
         return !steps.isEmpty() || !systemWrites.isEmpty();
     }
 
-    /** Returns the writes, on the conditions that the reads are still valid and the fences are still held. */
-    SlotBatches toBatches() {
+    /**
+     * Returns the writes, on the conditions that the reads are still valid and the fences are still held.
+     *
+     * @param isProbablyUnwatched selects the keys for which a put may be left out if the next write replaces it. The
+     *     commit then also requires that no watch selects the key.
+     */
+    SlotBatches toBatches(Predicate<Bytes> isProbablyUnwatched) {
         SlotBatches batches = new SlotBatches();
-        steps.forEach(batches::add);
+        Set<Bytes> unwatched = new LinkedHashSet<>();
+        withoutOverwrittenPuts(key -> unwatched.contains(key) || (isProbablyUnwatched.test(key) && unwatched.add(key)))
+                .forEach(batches::add);
+        unwatched.forEach(key -> batches.require(UnsafeBytes.array(key), new Precondition.Unwatched()));
         systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));
         reads.requireUnchanged(readKeys, batches);
         fences.forEach(batches::require);
         return batches;
+    }
+
+    /** A later put does not depend on an earlier put, because a pending expiry that it keeps was copied into it. */
+    private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
+        if (steps.size() == latestWrites.size()) {
+            return steps;
+        }
+        Deque<Command.Step> needed = new ArrayDeque<>();
+        Map<Bytes, Command.Step> nextSteps = new HashMap<>();
+        for (int i = steps.size() - 1; i >= 0; i--) {
+            Command.Step step = steps.get(i);
+            Bytes key = UnsafeBytes.wrap(step.key());
+            Command.Step next = nextSteps.put(key, step);
+            if (!(step instanceof Command.Put && next instanceof Command.Put && mayOmit.test(key))) {
+                needed.addFirst(step);
+            }
+        }
+        return needed;
     }
 }

@@ -38,14 +38,24 @@ final class QueuedCall<T extends @Nullable Object> {
     }
 
     final CompletableFuture<T> answer = new CompletableFuture<>();
-    final Kind kind;
-    final List<Bytes> keys;
     final Executor executor;
     final long deadlineNanos;
     final long timeoutNanos;
 
     /** Whether a thread waits for the answer. The threads limit the number of such calls, so they are never refused. */
     final boolean blocking;
+
+    /** The keys that the caller has declared, which determine the limits of the call. */
+    private final List<Bytes> keysOfCaller;
+
+    /** The kind and the keys change if a contended transaction joins a shared queue. */
+    volatile Kind kind;
+
+    volatile List<Bytes> keys;
+
+    /** The queue to which the call was added. Guarded by the lock of the {@link CallExecutor}. */
+    @Nullable
+    CallQueue queue;
 
     /** The position in the order of arrival. Guarded by the lock of the {@link CallExecutor}. */
     long arrival;
@@ -76,11 +86,17 @@ final class QueuedCall<T extends @Nullable Object> {
             boolean blocking) {
         this.kind = kind;
         this.keys = keys;
+        this.keysOfCaller = kind.isShared() ? keys : List.of();
         this.body = body;
         this.executor = executor;
         this.blocking = blocking;
         this.deadlineNanos = store.deadlineNanos();
         this.timeoutNanos = store.timeout().toNanos();
+    }
+
+    /** Returns whether the call shares commits although its caller has not declared any keys. */
+    boolean hasLearnedKeys() {
+        return kind.isShared() && keysOfCaller.isEmpty();
     }
 
     /** Returns whether a batch of this duration would end in time. A commit that runs out of time ends as unknown. */
@@ -90,8 +106,7 @@ final class QueuedCall<T extends @Nullable Object> {
 
     /** Runs the body on the attempt's draft, and keeps the outcome until {@link #confirm}. */
     void run(Attempt attempt) {
-        DraftTransaction transaction =
-                new DraftTransaction(attempt, new CallSize(kind.isShared() ? keys : List.of()), deadlineNanos);
+        DraftTransaction transaction = new DraftTransaction(attempt, new CallSize(keysOfCaller), deadlineNanos);
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
             outcome.complete(body.apply(transaction));

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,10 @@ final class ResultRecord {
     private static final int FORMAT = 1;
     private static final List<CallResult.Status> STATUSES = List.of(CallResult.Status.values());
     private static final CallResult FORGOTTEN = new CallResult(CallResult.Status.FORGOTTEN, Bytes.empty(), true);
-    private static final ExpiryChange LIFETIME = new ExpiryChange.After(5 * CallId.REPEAT_WINDOW.toMillis());
+
+    /** Far longer than a call is repeated, so that a result survives even if all clocks jump ahead by an hour. */
+    private static final ExpiryChange LIFETIME =
+            new ExpiryChange.After(Duration.ofHours(2).toMillis());
 
     /** The decoded value of the entry. The results are listed in the order in which they were added. */
     record Contents(long endedBelow, Map<Long, CallResult> results) implements Writable {
