@@ -2,8 +2,8 @@
  * Routes each operation from its key to the slot, the shard and the shard's leader. The package forwards operations to
  * other nodes, retries them until the caller's deadline, and uses client sessions to apply each write exactly once.
  *
- * <p>The classes that process an operation share its mutable state on one event loop, without locks. They are all in
- * this one large package so that the state can remain package-private.
+ * <p>Large because the classes that process an operation share its mutable state on one event loop, without locks. That
+ * state can remain package-private only if the classes are in one package.
  */
 @NullMarked
 package io.elastickv.embedded.internal.routing;

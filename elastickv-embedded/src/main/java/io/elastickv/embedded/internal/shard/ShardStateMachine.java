@@ -267,8 +267,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Makes the open copy-on-write view of the state fail, if there is one. Must be called on the apply thread, or
-     * after that thread has stopped.
+     * Aborts the copy-on-write view from which a checkpoint or backup is being written, if such a view is open. Must be
+     * called on the apply thread, or after that thread has stopped.
      */
     public void endCapture(String why) {
         state.endCapture(why);

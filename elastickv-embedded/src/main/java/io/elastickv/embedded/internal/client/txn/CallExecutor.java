@@ -109,7 +109,8 @@ public final class CallExecutor {
     }
 
     /**
-     * Removes the stored results of a channel's calls that have ended according to {@link CallId#endedBelow}.
+     * Removes stored function results that the calling node no longer needs. These are the results in the record of
+     * {@code id} whose sequence numbers are below {@link CallId#endedBelow}.
      *
      * @return a future that completes on any thread, with whether there were such results
      */
