@@ -30,7 +30,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -302,19 +301,26 @@ final class ExecutorIT extends ServicesFixture {
     }
 
     @Test
-    void contendedTransactionsWithoutDeclaredKeysShareCommits() {
-        Bytes key = b("learned");
+    void contendedTransactionsWithoutDeclaredKeysReadOnlyCommittedValues() {
         Set<Long> versions = ConcurrentHashMap.newKeySet();
-        List<CompletableFuture<Long>> calls = IntStream.range(0, 300)
+        List<Bytes> keys = IntStream.range(0, 6).mapToObj(i -> b("learned" + i)).toList();
+        AtomicInteger runs = new AtomicInteger();
+        List<CompletableFuture<Long>> calls = IntStream.range(0, 240)
                 .mapToObj(i -> node.store().async().transact(transaction -> {
-                    transaction.getVersioned(key).ifPresent(found -> versions.add(found.version()));
-                    return add(transaction, key, 1);
+                    // Some runs also read a key that the transaction's earlier runs did not use.
+                    int run = runs.incrementAndGet();
+                    for (Bytes key : List.of(keys.get(i % 6), keys.get((run % 5 == 0 ? run : i + 1) % 6))) {
+                        transaction.getVersioned(key).ifPresent(found -> versions.add(found.version()));
+                    }
+                    add(transaction, keys.get((i + 1) % 6), 1);
+                    return add(transaction, keys.get(i % 6), 1);
                 }))
                 .toList();
+        calls.forEach(CompletableFuture::join);
 
-        assertThat(calls.stream().map(CompletableFuture::join).collect(Collectors.toSet()))
-                .hasSize(300);
-        assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(b("300"));
-        assertThat(versions).as("one version for each commit").hasSizeLessThan(200);
+        assertThat(keys)
+                .allSatisfy(key ->
+                        assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(b("80")));
+        assertThat(versions).as("an uncommitted value has the version 0").doesNotContain(0L);
     }
 }

@@ -45,6 +45,7 @@ final class Attempt implements AutoCloseable {
     private @Nullable RangeLocks rangeLocks;
     private OptionalLong leaderClockOffset = OptionalLong.empty();
     private boolean conflicted;
+    private boolean sharingFailed;
     private long readNanos;
 
     /** Whether the reads may be outdated or inconsistent, so that even a read-only draft needs a commit. */
@@ -175,6 +176,17 @@ final class Attempt implements AutoCloseable {
         }
         draft.readKeys.addAll(keys);
         checkNotConflicted();
+    }
+
+    /** Ends the attempt as a conflict, because a body that may read only committed data has reached a pending write. */
+    void abortSharing() {
+        conflicted = true;
+        sharingFailed = true;
+        checkNotConflicted();
+    }
+
+    boolean hasSharingFailed() {
+        return sharingFailed;
     }
 
     /** Throws {@link CancellationException} if a read has found a conflict. */

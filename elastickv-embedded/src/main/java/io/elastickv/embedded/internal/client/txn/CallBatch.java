@@ -97,7 +97,10 @@ final class CallBatch {
         toRead.addAll(history.readKeys());
         Set<Bytes> toLock = new LinkedHashSet<>(toRead);
         toLock.addAll(history.writtenKeys());
-        boolean local = kind == QueuedCall.Kind.SHARED_AT_LEADER && history.conflicts() == 0 && !attempt.isLocking();
+        boolean local = kind == QueuedCall.Kind.SHARED_AT_LEADER
+                && history.conflicts() == 0
+                && !attempt.isLocking()
+                && expected.stream().noneMatch(QueuedCall::hasLearnedKeys);
         CompletableFuture<Boolean> fetched = Futures.guarded(() -> attempt.lock(toLock, history::isOnlyRead))
                 .thenCompose(
                         locked -> locked ? attempt.prefetch(toRead, local) : CompletableFuture.completedFuture(false));
@@ -117,7 +120,7 @@ final class CallBatch {
     /** @param current the executor on which this method runs, if that is the executor of a call */
     private void runCalls(@Nullable Executor current) {
         while (!attempt.isConflicted()) {
-            QueuedCall<?> call = hasRoom() ? executor.takeNext(queue, this::isPreparedFor) : null;
+            QueuedCall<?> call = hasRoom() ? executor.takeNext(queue, this::mustSkip, this::isPreparedFor) : null;
             if (call == null) {
                 commit();
                 return;
@@ -141,6 +144,9 @@ final class CallBatch {
                 return;
             }
         }
+        if (attempt.hasSharingFailed()) {
+            executor.runSingly(queue, calls.size());
+        }
         retryAfterConflict(false);
     }
 
@@ -162,6 +168,12 @@ final class CallBatch {
         return (call.arrival <= expected.get(expected.size() - 1).arrival || attempt.validatesAllReads())
                 && call.deadlineNanos - deadlineNanos <= call.timeoutNanos / 10
                 && declaredKeys.containsAll(call.keys);
+    }
+
+    /** Returns whether a call stays in the queue for a later batch, while the calls behind it may join this batch. */
+    private boolean mustSkip(QueuedCall<?> call) {
+        return call.hasLearnedKeys()
+                && (!expected.contains(call) || call.keys.stream().anyMatch(attempt.draft.writtenKeys()::contains));
     }
 
     /** Runs a body, and returns false if the batch was abandoned meanwhile. */
@@ -232,10 +244,14 @@ final class CallBatch {
     private void confirm() {
         // The locks must not hold up the eviction for which a call may wait.
         attempt.close();
-        if (attempt.hadToWait() || (calls.size() > 1 && calls.stream().anyMatch(QueuedCall::hasLearnedKeys))) {
+        if (attempt.hadToWait() || (hasLearnedKeys() && executor.hasWaitingCalls(queue))) {
             contended.waited(attempt.draft.writtenKeys(), history.id(), store.nanoTime());
         }
         executor.batchSucceeded(this, calls, store.nanoTime() - beganNanos);
+    }
+
+    boolean hasLearnedKeys() {
+        return calls.stream().anyMatch(QueuedCall::hasLearnedKeys);
     }
 
     private void retryAfterConflict(boolean complete) {
@@ -252,12 +268,13 @@ final class CallBatch {
     }
 
     private void retryOrShare(ConflictHistory next, long pauseNanos) {
-        Set<Bytes> keys = new LinkedHashSet<>(next.readKeys());
-        keys.addAll(next.writtenKeys());
+        Set<Bytes> keys = next.writtenKeys();
         boolean shares = kind == QueuedCall.Kind.ALONE
                 && next.mustLock()
                 && calls.size() == 1
                 && bodyNanos < MAX_SHARED_BODY_NANOS
+                // Transactions that only read a common key would needlessly wait for each other in one queue.
+                && keys.containsAll(next.readKeys())
                 && keys.size() <= MAX_LEARNED_KEYS
                 && !attempt.draft.reads.hasUsedRanges();
         if (shares) {

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
@@ -263,14 +262,17 @@ public final class CallExecutor {
         Set<Bytes> keys = new HashSet<>();
         long nowNanos = store.nanoTime();
         Iterator<QueuedCall<?>> waiting = queue.waiting.values().iterator();
-        while (waiting.hasNext() && first.size() < maxCalls && keys.size() < Transaction.MAX_KEYS) {
+        int skipped = 0;
+        while (waiting.hasNext() && first.size() + skipped < maxCalls && keys.size() < Transaction.MAX_KEYS) {
             QueuedCall<?> call = waiting.next();
-            if (call.hasTimeFor(queue.lastBatchNanos, nowNanos)) {
-                first.add(call);
-                keys.addAll(call.keys);
-            } else {
+            if (!call.hasTimeFor(queue.lastBatchNanos, nowNanos)) {
                 late.add(call);
                 waiting.remove();
+            } else if (call.hasLearnedKeys() && call.keys.stream().anyMatch(keys::contains)) {
+                skipped++;
+            } else {
+                first.add(call);
+                keys.addAll(call.keys);
             }
         }
         return first;
@@ -287,11 +289,24 @@ public final class CallExecutor {
         return new OverloadedException(reason + "; retry later", Duration.ofMillis(50));
     }
 
-    /** Removes and returns the first call of a queue, or returns null if there is none or it is not acceptable. */
-    synchronized @Nullable QueuedCall<?> takeNext(CallQueue queue, Predicate<QueuedCall<?>> acceptable) {
+    /**
+     * Removes and returns the first call that is not skipped. Returns null if there is none or it is not acceptable.
+     */
+    synchronized @Nullable QueuedCall<?> takeNext(
+            CallQueue queue, Predicate<QueuedCall<?>> skipped, Predicate<QueuedCall<?>> acceptable) {
         NavigableMap<Long, QueuedCall<?>> waiting = queue.current().waiting;
-        Map.Entry<Long, QueuedCall<?>> first = waiting.firstEntry();
-        return first != null && acceptable.test(first.getValue()) ? waiting.remove(first.getKey()) : null;
+        Iterator<QueuedCall<?>> calls = waiting.values().iterator();
+        for (int seen = 0; seen < CallBatch.MAX_CALLS && calls.hasNext(); seen++) {
+            QueuedCall<?> call = calls.next();
+            if (!skipped.test(call)) {
+                return acceptable.test(call) ? waiting.remove(call.arrival) : null;
+            }
+        }
+        return null;
+    }
+
+    synchronized boolean hasWaitingCalls(CallQueue queue) {
+        return !queue.current().waiting.isEmpty();
     }
 
     synchronized void runSingly(CallQueue queue, int calls) {
@@ -305,7 +320,7 @@ public final class CallExecutor {
             CallQueue queue = batch.queue.current();
             queue.history = newHistory();
             queue.lastBatchNanos = batchNanos;
-            gathering = queue.beginGathering(batch.declaredKeys, calls.size());
+            gathering = batch.hasLearnedKeys() ? null : queue.beginGathering(batch.declaredKeys, calls.size());
             if (gathering != null) {
                 queues.retain(gathering.keys, queue);
             }

@@ -40,6 +40,10 @@ final class DraftTransaction implements Transaction {
     private final Attempt attempt;
     private final Draft draft;
     private final long deadlineNanos;
+
+    /** Whether the body must not see the uncommitted writes of earlier calls on the same draft. */
+    private final boolean onlyCommittedData;
+
     private final CallSize size;
     private final Map<Bytes, Draft.Write> writes = new LinkedHashMap<>();
     private final Map<Bytes, Bytes> tombstones = new LinkedHashMap<>();
@@ -47,7 +51,8 @@ final class DraftTransaction implements Transaction {
     private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
     private boolean ended;
 
-    DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos) {
+    DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos, boolean onlyCommittedData) {
+        this.onlyCommittedData = onlyCommittedData;
         this.attempt = attempt;
         this.draft = attempt.draft;
         this.size = size;
@@ -69,7 +74,11 @@ final class DraftTransaction implements Transaction {
 
     private Draft.@Nullable Write latestWrite(Bytes key) {
         Draft.Write own = writes.get(key);
-        return own != null ? own : draft.latestWrite(key);
+        Draft.Write earlier = own == null ? draft.latestWrite(key) : null;
+        if (earlier != null && onlyCommittedData) {
+            attempt.abortSharing();
+        }
+        return own != null ? own : earlier;
     }
 
     private @Nullable StoredValue stored(Bytes key, boolean withValue) {
@@ -177,6 +186,9 @@ final class DraftTransaction implements Transaction {
         StoreRange<K, V> partition = StoreRange.inOnePartition(range);
         if (limit < 0) {
             throw ApiMapping.invalid("limit = " + limit + ": must not be negative");
+        }
+        if (onlyCommittedData && draft.hasWrites()) {
+            attempt.abortSharing();
         }
         attempt.checkNotConflicted();
         KeyInterval keys = partition.keys();

@@ -94,7 +94,10 @@ final class QueuedCall<T extends @Nullable Object> {
         this.timeoutNanos = store.timeout().toNanos();
     }
 
-    /** Returns whether the call shares commits although its caller has not declared any keys. */
+    /**
+     * Returns whether the call shares commits although its caller has not declared any keys. Every run of such a call
+     * must read only committed data, so the call shares a batch only with calls that write other keys.
+     */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();
     }
@@ -106,7 +109,8 @@ final class QueuedCall<T extends @Nullable Object> {
 
     /** Runs the body on the attempt's draft, and keeps the outcome until {@link #confirm}. */
     void run(Attempt attempt) {
-        DraftTransaction transaction = new DraftTransaction(attempt, new CallSize(keysOfCaller), deadlineNanos);
+        DraftTransaction transaction =
+                new DraftTransaction(attempt, new CallSize(keysOfCaller), deadlineNanos, hasLearnedKeys());
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
             outcome.complete(body.apply(transaction));
