@@ -12,7 +12,9 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,9 @@ final class RoutedCall {
 
     /** Whether the result is stored in the cluster. */
     private volatile boolean recorded;
+
+    /** One future for each copy that was sent, which completes when the copy's answer or failure has been handled. */
+    private final List<CompletableFuture<Boolean>> sentCopies = new CopyOnWriteArrayList<>();
 
     private volatile Runnable cancelTimer = () -> {};
 
@@ -131,10 +136,13 @@ final class RoutedCall {
         if (sent.id() != null) {
             watchLeader(copy, target);
         }
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        sentCopies.add(ended);
         node.peers.call(target, ByteWriter.encode(sent), Math.max(1, sent.timeoutNanos()), new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 answered(copy, target, ByteReader.decode("an answer", answer, FunctionAnswer::read));
+                ended.complete(true);
             }
 
             @Override
@@ -142,6 +150,7 @@ final class RoutedCall {
                 FunctionAnswer noAnswer =
                         FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer");
                 retryOrFail(copy, target, failure == RpcFailure.NO_ANSWER ? noAnswer : unreachable());
+                ended.complete(true);
             }
         });
     }
@@ -216,6 +225,10 @@ final class RoutedCall {
         if (answer.outcome() == FunctionAnswer.Outcome.DONE) {
             recorded = answer.recorded();
             result.complete(answer.body());
+        } else if (answer.recorded() && answer.outcome() == FunctionAnswer.Outcome.UNKNOWN) {
+            // The result was too large to store, but the answer to the copy that took effect may still arrive.
+            Runnable giveUp = () -> result.completeExceptionally(answer.toException(request.name()));
+            Futures.ignore(Futures.all(sentCopies.stream()).thenRun(giveUp), "waiting for an earlier copy of a call");
         } else if (answer.recorded()) {
             result.completeExceptionally(answer.toException(request.name()));
         } else {
