@@ -114,7 +114,7 @@ final class QueryExecutor {
         if (!owned.contains(slot)) {
             return wrongShard;
         }
-        Timed<StoredValue> read = get(slot, key);
+        Timed<StoredValue> read = store.getTimed(slot, key);
         StoredValue value = read.value();
         meter.read(slot, key, sizeOf(key, value));
         if (value == null || Timed.isExpired(value.expiresAtMillis(), read.logTimeMillis())) {
@@ -178,7 +178,7 @@ final class QueryExecutor {
         } else {
             for (byte[] key : keys) {
                 int slot = KeySlot.of(key);
-                Timed<StoredValue> read = get(slot, key);
+                Timed<StoredValue> read = store.getTimed(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
                 // This query reads keys of several slots, and has a stricter size limit than a query for one slot: each
@@ -194,10 +194,6 @@ final class QueryExecutor {
         return linearizable && neededMillis != NO_TIME
                 ? new QueryResult.NeedsTime(neededMillis)
                 : new QueryResult.Values(values, oneSlot);
-    }
-
-    private Timed<StoredValue> get(int slot, byte[] key) {
-        return store.read(slot, reader -> new Timed<StoredValue>(reader.get(key), reader.logTimeMillis()));
     }
 
     /** Reads several keys of a slot. The result has no list if the values are longer than {@code maxBytes} in total. */

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.StoreCapture;
 import io.elastickv.embedded.internal.storage.StoreLoader;
+import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -241,6 +242,11 @@ final class TrackedStore implements ShardStore {
     @Override
     public @Nullable StoredValue get(int slot, byte[] key) {
         return store.get(slot, key);
+    }
+
+    @Override
+    public Timed<StoredValue> getTimed(int slot, byte[] key) {
+        return store.getTimed(slot, key);
     }
 
     @Override

@@ -125,6 +125,11 @@ public interface ShardStore extends AutoCloseable {
         return this.<@Nullable StoredValue>read(slot, reader -> reader.get(key));
     }
 
+    /** Returns the entry of a key, together with the log time at which the store was in that state. */
+    default Timed<StoredValue> getTimed(int slot, byte[] key) {
+        return read(slot, reader -> new Timed<StoredValue>(reader.get(key), reader.logTimeMillis()));
+    }
+
     /** Returns an entry's version, expiry time and value length, or null if there is no such key. */
     default @Nullable EntryInfo describe(int slot, byte[] key) {
         return this.<@Nullable EntryInfo>read(slot, reader -> reader.describe(key));

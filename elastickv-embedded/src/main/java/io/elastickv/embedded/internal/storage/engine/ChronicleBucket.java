@@ -86,7 +86,7 @@ final class ChronicleBucket implements Bucket {
     public @Nullable StoredValue get(byte[] key) {
         readLock.lock();
         try {
-            Object found = entries.read(key, ChronicleBucket::readValueOrHeader);
+            Object found = findValueOrHeader(key);
             return found instanceof Header large ? readPieces(large) : (StoredValue) found;
         } finally {
             readLock.unlock();
@@ -123,7 +123,7 @@ final class ChronicleBucket implements Bucket {
     public @Nullable EntryInfo setExpiry(byte[] key, long expiresAtMillis) {
         writeLock.lock();
         try {
-            Object found = entries.read(key, ChronicleBucket::readValueOrHeader);
+            Object found = findValueOrHeader(key);
             if (found instanceof Header large) {
                 EntryInfo info = large.info();
                 byte[] reference = reference(large.largeId(), info.valueLength());
@@ -209,7 +209,7 @@ final class ChronicleBucket implements Bucket {
     }
 
     private void endWrite() {
-        boolean now = entries.isResizing() || pieces.isResizing();
+        boolean now = entries.isResizing() || (lastLargeId != 0 && pieces.isResizing());
         if (now != resizing) {
             resizing = now;
         }
@@ -297,16 +297,20 @@ final class ChronicleBucket implements Bucket {
         return new Header(info, large ? in.readLong(body) : 0);
     }
 
-    /** Returns the {@link StoredValue} of a small entry, or the {@link Header} of a large one. */
-    private static Object readValueOrHeader(RandomDataInput in, long offset, int size) {
-        int flags = in.readByte(offset);
-        if ((flags & IS_LARGE) != 0) {
-            return readHeader(in, offset, size);
+    /** Returns the {@link StoredValue} of a small entry, the {@link Header} of a large entry, or null. */
+    private @Nullable Object findValueOrHeader(byte[] key) {
+        byte[] entry = entries.get(key);
+        if (entry == null) {
+            return null;
         }
-        boolean expires = (flags & HAS_EXPIRY) != 0;
-        return new StoredValue(
-                ChronicleGeneration.copyOf(in, offset + headerBytes(expires), size - headerBytes(expires)),
-                in.readLong(offset + VERSION_OFFSET),
-                expires ? in.readLong(offset + EXPIRY_OFFSET) : 0);
+        boolean expires = (entry[0] & HAS_EXPIRY) != 0;
+        long version = (long) LONG.get(entry, VERSION_OFFSET);
+        long expiresAtMillis = expires ? (long) LONG.get(entry, EXPIRY_OFFSET) : 0;
+        int body = headerBytes(expires);
+        if ((entry[0] & IS_LARGE) == 0) {
+            return new StoredValue(Arrays.copyOfRange(entry, body, entry.length), version, expiresAtMillis);
+        }
+        int length = (int) INT.get(entry, body + Long.BYTES);
+        return new Header(new EntryInfo(version, expiresAtMillis, length), (long) LONG.get(entry, body));
     }
 }

@@ -71,6 +71,9 @@ final class ChronicleGeneration {
     private long valueBytes;
     private long peakBytes;
 
+    /** Whether the map has used up half of its extra tiers. Asking the map before each write would be too slow. */
+    private boolean fewTiersLeft;
+
     // The position of nextKey().
     private int nextSegment;
     private final Queue<byte[]> listedKeys = new ArrayDeque<>(0);
@@ -100,6 +103,7 @@ final class ChronicleGeneration {
                         Math.max(MIN_CHUNK_BYTES, Integer.highestOneBit((int) size.entryBytes()) / CHUNKS_PER_ENTRY))
                 .actualSegments(segments)
                 .maxBloatFactor(MAX_BLOAT_FACTOR)
+                .checksumEntries(false)
                 .putReturnsNull(true)
                 .removeReturnsNull(true)
                 .skipCloseOnExitHook(true)
@@ -114,6 +118,11 @@ final class ChronicleGeneration {
         }
     }
 
+    /** Returns a copy of the key's value, or null if there is no such key. This is faster than {@link #read}. */
+    byte @Nullable [] get(byte[] key) {
+        return map.get(key);
+    }
+
     /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */
     <R> @Nullable R write(byte[] key, byte[] value, Reader<R> reader) {
         R old = null;
@@ -122,6 +131,10 @@ final class ChronicleGeneration {
             MapEntry<byte[], byte[]> entry = context.entry();
             if (entry != null) {
                 old = read(entry.value(), reader);
+                if (entry.value().size() == value.length) {
+                    overwrite(entry.value(), value);
+                    return old;
+                }
                 valueBytes -= entry.value().size();
                 entry.doReplaceValue(context.wrapValueAsData(value));
             } else {
@@ -141,7 +154,15 @@ final class ChronicleGeneration {
         }
         valueBytes += value.length;
         peakBytes = Math.max(peakBytes, bytes());
+        fewTiersLeft = map.remainingAutoResizes() < minExtraTiers;
         return old;
+    }
+
+    /** Replaces a value of the same length in place. This is safe because the map stores no checksums. */
+    private static void overwrite(Data<byte[]> stored, byte[] value) {
+        if (value.length > 0) {
+            OS.memory().writeBytes(stored.bytes().addressForRead(stored.offset()), value, 0, value.length);
+        }
     }
 
     /** Removes an entry. Returns the result of {@code reader} for the removed value, or null if there was none. */
@@ -185,7 +206,7 @@ final class ChronicleGeneration {
 
     /** Returns whether the map must not receive further writes. */
     boolean isFull() {
-        return entries > maxEntries || bytes() > maxBytes || map.remainingAutoResizes() < minExtraTiers;
+        return entries > maxEntries || bytes() > maxBytes || fewTiersLeft;
     }
 
     long entries() {

@@ -70,11 +70,11 @@ final class MemoryLoader implements StoreLoader {
                 return;
             }
             Slot slot = store.slotForWriting(number, matchesBucket ? file : null);
-            slot.lock.writeLock().lock();
+            slot.lock.lockForWriting();
             try {
                 keys += slot.put(key, value, version, expiresAtMillis) ? 1 : 0;
             } finally {
-                slot.lock.writeLock().unlock();
+                slot.lock.unlockAfterWriting();
             }
             store.setLastChange(number, lastChange);
         }

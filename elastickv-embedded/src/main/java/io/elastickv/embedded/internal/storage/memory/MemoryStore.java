@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ScanResult;
@@ -8,8 +9,10 @@ import io.elastickv.embedded.internal.storage.SlotMovedException;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.StoreCapture;
 import io.elastickv.embedded.internal.storage.StoreLoader;
+import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
@@ -38,6 +41,9 @@ public final class MemoryStore implements ShardStore {
 
     /** For each bucket, the index of the last command that changed it. A checkpoint reuses unchanged buckets' files. */
     private final AtomicLongArray lastChanges;
+
+    /** Incremented at the beginning and at the end of each batch, so the count is odd during a batch. */
+    private final AtomicLong batchCount = new AtomicLong();
 
     private volatile SlotTable table;
 
@@ -89,7 +95,8 @@ public final class MemoryStore implements ShardStore {
                     "cannot write slot " + slot + " inside a batch of slot " + batchSlot.number);
         }
         Slot target = slotForWriting(slot, null);
-        target.lock.writeLock().lock();
+        target.lock.lockForWriting();
+        batchCount.setRelease(batchCount.getPlain() + 1);
         batchSlot = target;
     }
 
@@ -97,7 +104,8 @@ public final class MemoryStore implements ShardStore {
     public void endWrite(int slot) {
         Slot target = batch(slot);
         batchSlot = null;
-        target.lock.writeLock().unlock();
+        batchCount.setRelease(batchCount.getPlain() + 1);
+        target.lock.unlockAfterWriting();
     }
 
     private Slot batch(int slot) {
@@ -257,14 +265,14 @@ public final class MemoryStore implements ShardStore {
     }
 
     private void adopt(Slot slot, long lastChange) {
-        slot.lock.writeLock().lock();
+        slot.lock.lockForWriting();
         try {
             slot.moveTo(table);
             if (slot.hasDeadEntries()) {
                 upkeep.sweepLater(slot);
             }
         } finally {
-            slot.lock.writeLock().unlock();
+            slot.lock.unlockAfterWriting();
         }
         Slot previous = slot.number == firstSlot ? null : table.get(slot.number - 1);
         if (previous == null || previous.shared != slot.shared) {
@@ -324,7 +332,7 @@ public final class MemoryStore implements ShardStore {
                 checkKept(slot);
                 return read.apply(new EmptySlot(time));
             }
-            source.lock.readLock().lock();
+            source.lock.lockForReading();
             try {
                 checkKept(slot);
                 // If the store was cleared in the meantime, the next attempt finds the new slot.
@@ -332,9 +340,29 @@ public final class MemoryStore implements ShardStore {
                     return read.apply(source);
                 }
             } finally {
-                source.lock.readLock().unlock();
+                source.lock.unlockAfterReading();
             }
         }
+    }
+
+    /**
+     * Reads from the slot's bucket without the slot's lock, because the slot and its lock are rarely in the processor's
+     * cache. The read is repeated under the lock if it has overlapped with a batch or with {@link #clear}.
+     */
+    @Override
+    public Timed<StoredValue> getTimed(int slot, byte[] key) {
+        checkKept(slot);
+        long batches = batchCount.getAcquire();
+        SlotTable source = table;
+        Bucket bucket = batches % 2 == 0 ? source.liveBucket(slot) : null;
+        if (bucket != null) {
+            Timed<StoredValue> found = new Timed<>(bucket.get(key), logTimeMillis());
+            checkKept(slot);
+            if (batchCount.getAcquire() == batches && table == source) {
+                return found;
+            }
+        }
+        return ShardStore.super.getTimed(slot, key);
     }
 
     @Override

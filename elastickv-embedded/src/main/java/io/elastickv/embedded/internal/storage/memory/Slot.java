@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.Page;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +28,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     final int number;
     final SharedBucket shared;
-    final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+    final SlotLock lock = new SlotLock();
 
     private final Bucket bucket;
     private final KeyTree keys = new KeyTree(this);
@@ -227,6 +226,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
             deadKeys = new ArrayDeque<>(1);
         }
         deadKeys.add(removed);
+        table.deadEntriesChanged(this);
         return removed;
     }
 
@@ -331,6 +331,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
         if (dead.isEmpty()) {
             deadKeys.removeFirst();
             deadKeys = deadKeys.isEmpty() ? null : deadKeys;
+            if (deadKeys == null && !discarded) {
+                table.deadEntriesChanged(this);
+            }
         }
     }
 

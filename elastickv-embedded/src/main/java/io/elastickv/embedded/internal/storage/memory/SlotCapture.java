@@ -157,7 +157,7 @@ final class SlotCapture implements KeyTree.Pages {
      * @return the total length of the appended keys and values
      */
     long read(int maxBytes, List<MergeChunk.Entry> into) {
-        slot.lock.readLock().lock();
+        slot.lock.lockForReading();
         try {
             if (slot.isDiscarded()) {
                 part.owner.fail("a replica that held part of the captured state was closed");
@@ -182,7 +182,7 @@ final class SlotCapture implements KeyTree.Pages {
             }
             return bytes;
         } finally {
-            slot.lock.readLock().unlock();
+            slot.lock.unlockAfterReading();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -22,6 +23,9 @@ final class SlotTable {
     private final int firstSlot;
     private final AtomicReferenceArray<@Nullable Slot> slots;
 
+    /** The bucket of each slot that exists and has no dead entries. */
+    private final AtomicReferenceArray<@Nullable Bucket> liveBuckets;
+
     /**
      * The earliest expiry time in each slot, or 0 for none. The array lets a search skip slots without locking them.
      */
@@ -36,6 +40,7 @@ final class SlotTable {
         this.firstSlot = firstSlot;
         this.logTimeMillis = logTimeMillis;
         this.slots = new AtomicReferenceArray<>(lastSlot - firstSlot + 1);
+        this.liveBuckets = new AtomicReferenceArray<>(slots.length());
         this.earliestExpiries = new AtomicLongArray(slots.length());
         this.created = new AtomicLongArray(slots.length() / Long.SIZE + 1);
         this.groups = groups;
@@ -51,6 +56,18 @@ final class SlotTable {
         int index = slot - firstSlot;
         created.accumulateAndGet(index / Long.SIZE, 1L << index, (before, bit) -> before | bit);
         slots.set(index, contents);
+        liveBuckets.set(index, contents == null || contents.hasDeadEntries() ? null : contents.shared.bucket);
+    }
+
+    /** Returns the bucket of a slot if all of the slot's entries in that bucket are live, and null otherwise. */
+    @Nullable
+    Bucket liveBucket(int slot) {
+        return liveBuckets.get(slot - firstSlot);
+    }
+
+    /** Must be called when a slot gets its first dead entries or loses its last ones. */
+    void deadEntriesChanged(Slot slot) {
+        set(slot.number, slot);
     }
 
     /** Passes the existing slots from {@code first} to {@code last} to an action. */

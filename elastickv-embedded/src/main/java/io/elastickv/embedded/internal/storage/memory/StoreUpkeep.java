@@ -97,7 +97,7 @@ final class StoreUpkeep {
             if (slot == null) {
                 return false;
             }
-            slot.lock.writeLock().lock();
+            slot.lock.lockForWriting();
             try {
                 boolean ours = isOurs.test(slot);
                 if (ours && isCaptured.test(slot)) {
@@ -109,7 +109,7 @@ final class StoreUpkeep {
                     queue.remove(slot);
                 }
             } finally {
-                slot.lock.writeLock().unlock();
+                slot.lock.unlockAfterWriting();
             }
             giveWay(slot);
             return true;
@@ -161,14 +161,14 @@ final class StoreUpkeep {
      */
     void freeDiscarded() {
         for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
-            slot.lock.writeLock().lock();
+            slot.lock.lockForWriting();
             try {
                 boolean done = false;
                 while (!done) {
                     done = slot.free() || slot.shared.tryAddOrphan(slot);
                 }
             } finally {
-                slot.lock.writeLock().unlock();
+                slot.lock.unlockAfterWriting();
             }
         }
         slotsToSweep.clear();

@@ -1,0 +1,109 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import java.util.concurrent.locks.AbstractQueuedSynchronizer;
+
+/**
+ * The reentrant read-write lock of one slot. A thread that holds the write lock may also take the read lock, but not
+ * the other way around.
+ *
+ * <p>A node has one lock for each of 16,384 slots, and each write takes a random one. A {@code ReentrantReadWriteLock}
+ * consists of several objects, which are rarely in the processor's cache, and stores a reference to its owner, which
+ * makes the garbage collector rescan the lock's memory. This lock is one object and stores only the owner's ID.
+ */
+final class SlotLock extends AbstractQueuedSynchronizer {
+    private static final long serialVersionUID = 1L;
+
+    /** The state counts the write holds in its upper 16 bits, and the read holds in its lower 16 bits. */
+    private static final int WRITE_HOLD = 1 << 16;
+
+    /** The number of read holds that the current thread has on all slots. */
+    private static final ThreadLocal<int[]> READ_HOLDS = ThreadLocal.withInitial(() -> new int[1]);
+
+    /** The ID of the thread that holds the write lock, or 0. A thread only compares the field with its own ID. */
+    private long writerId;
+
+    void lockForWriting() {
+        acquire(WRITE_HOLD);
+    }
+
+    void unlockAfterWriting() {
+        release(WRITE_HOLD);
+    }
+
+    void lockForReading() {
+        int[] holds = READ_HOLDS.get();
+        acquireShared(holds[0]);
+        holds[0]++;
+    }
+
+    void unlockAfterReading() {
+        READ_HOLDS.get()[0]--;
+        releaseShared(1);
+    }
+
+    @Override
+    protected boolean tryAcquire(int hold) {
+        if (compareAndSetState(0, hold)) {
+            writerId = currentThreadId();
+            return true;
+        }
+        if (!isHeldExclusively()) {
+            return false;
+        }
+        setState(getState() + hold);
+        return true;
+    }
+
+    @Override
+    protected boolean tryRelease(int hold) {
+        if (!isHeldExclusively()) {
+            throw new IllegalMonitorStateException("this thread does not hold the slot's write lock");
+        }
+        int state = getState() - hold;
+        boolean released = state < WRITE_HOLD;
+        if (released) {
+            writerId = 0;
+        }
+        setState(state);
+        return released;
+    }
+
+    /**
+     * A reader queues behind waiting threads, so that readers cannot starve a writer. A reader that already holds a
+     * read lock does not queue, because the writer may be waiting for that reader.
+     */
+    @Override
+    protected int tryAcquireShared(int earlierHolds) {
+        while (true) {
+            int state = getState();
+            boolean mustWait =
+                    state >= WRITE_HOLD ? !isHeldExclusively() : earlierHolds == 0 && hasQueuedPredecessors();
+            if (mustWait) {
+                return -1;
+            }
+            if (compareAndSetState(state, state + 1)) {
+                return 1;
+            }
+        }
+    }
+
+    @Override
+    protected boolean tryReleaseShared(int hold) {
+        while (true) {
+            int state = getState();
+            if (compareAndSetState(state, state - hold)) {
+                return state == hold;
+            }
+        }
+    }
+
+    @Override
+    protected boolean isHeldExclusively() {
+        return writerId == currentThreadId();
+    }
+
+    @SuppressWarnings("deprecation") // The replacement, threadId(), requires Java 19.
+    private static long currentThreadId() {
+        return Thread.currentThread().getId();
+    }
+}
