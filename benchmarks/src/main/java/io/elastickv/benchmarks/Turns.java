@@ -66,6 +66,11 @@ final class Turns {
         }
     }
 
+    /** Each pass takes half of the requested warm-up time per workload. */
+    private static final int MAX_WARMUP_PASSES = 10;
+
+    private static final double QUIET_COMPILER_SHARE = 0.15;
+
     private final Duration warmup;
     private final Duration window;
     private final int rounds;
@@ -85,19 +90,19 @@ final class Turns {
             throws InterruptedException {
         Series first = new Series(what, measured);
         Series second = new Series(what, baseline);
-        first.run(warmup);
-        second.run(warmup);
-        runRounds(List.of(first, second));
+        warmUp(List.of(first, second));
+        double compiling = runRounds(List.of(first, second));
         long failures = first.failed + second.failed;
         failed += failures;
         System.out.printf(
                 Locale.ROOT,
-                "%s: %,.0f against %,.0f a second, ratio %s, %d failed%n",
+                "%s: %,.0f against %,.0f a second, ratio %s, %d failed, JIT compiler %.0f %% busy%n",
                 what,
                 first.rates().median(),
                 second.rates().median(),
                 first.ratiosTo(second).format("%.2f"),
-                failures);
+                failures,
+                100 * compiling);
     }
 
     /**
@@ -105,32 +110,54 @@ final class Turns {
      * which failures count, so they are not added to {@link #failed}.
      */
     void measure(List<Series> workloads) throws InterruptedException {
-        // A workload invalidates code that was compiled for the others, so the warm-up alternates as well.
-        Duration half = warmup.dividedBy(2);
-        for (int pass = 0; pass < 2 && !half.isZero(); pass++) {
-            for (Series workload : workloads) {
-                workload.run(half);
-            }
-        }
-        long compiledMillis = compilationMillis();
-        long startNanos = System.nanoTime();
-        runRounds(workloads);
+        warmUp(workloads);
+        double compiling = runRounds(workloads);
         for (Series workload : workloads) {
             System.out.println(
                     "  " + workload.name + ": " + workload.rates() + " a second, " + workload.failed + " failed");
         }
-        System.out.printf(
-                Locale.ROOT,
-                "  the JIT compiler was busy for %.0f %% of the measurement%n",
-                (compilationMillis() - compiledMillis) * 1e8 / (System.nanoTime() - startNanos));
+        System.out.printf(Locale.ROOT, "  the JIT compiler was busy for %.0f %% of the measurement%n", 100 * compiling);
     }
 
-    private void runRounds(List<Series> workloads) throws InterruptedException {
-        for (int round = 0; round < rounds; round++) {
-            for (Series workload : workloads) {
-                workload.rates.add(workload.run(window));
+    /**
+     * Alternates between the workloads, because a workload invalidates code that was compiled for the others. Continues
+     * beyond the requested time while the JIT compiler is busy, because the compiler takes processor time from
+     * whichever workload happens to be running.
+     */
+    private void warmUp(List<Series> workloads) throws InterruptedException {
+        Duration half = warmup.dividedBy(2);
+        for (int pass = 1; pass <= MAX_WARMUP_PASSES && !half.isZero(); pass++) {
+            double compiling = compilerShareDuring(() -> {
+                for (Series workload : workloads) {
+                    workload.run(half);
+                }
+            });
+            if (pass >= 2 && compiling < QUIET_COMPILER_SHARE) {
+                return;
             }
         }
+    }
+
+    /** Runs the rounds, and returns the share of the time during which the JIT compiler was busy. */
+    private double runRounds(List<Series> workloads) throws InterruptedException {
+        return compilerShareDuring(() -> {
+            for (int round = 0; round < rounds; round++) {
+                for (Series workload : workloads) {
+                    workload.rates.add(workload.run(window));
+                }
+            }
+        });
+    }
+
+    private interface Work {
+        void run() throws InterruptedException;
+    }
+
+    private static double compilerShareDuring(Work work) throws InterruptedException {
+        long compiledMillis = compilationMillis();
+        long startNanos = System.nanoTime();
+        work.run();
+        return (compilationMillis() - compiledMillis) * 1e6 / (System.nanoTime() - startNanos);
     }
 
     private static long compilationMillis() {
