@@ -1,11 +1,10 @@
 package io.elastickv.embedded.internal.servicestate;
 
-import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.nio.ByteBuffer;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.UUID;
 
@@ -59,36 +58,6 @@ record ChangeBlock(
         return new UUID(name.getLong(), name.getLong());
     }
 
-    /** Stores one or more changes, which must be ordered by position, as a new block. */
-    static ChangeBlock write(SystemEntries entries, UUID watch, List<RecordedChange> changes) {
-        RecordedChange first = changes.get(0);
-        ChangePosition last = changes.get(changes.size() - 1).position();
-        IntSummaryStatistics slots =
-                changes.stream().mapToInt(change -> change.position().slot()).summaryStatistics();
-        int bytes = changes.stream().mapToInt(RecordedChange::bytes).sum();
-        byte[] name = ByteWriter.encode(out -> {
-            out.putLong(watch.getMostSignificantBits()).putLong(watch.getLeastSignificantBits());
-            out.putLong(first.position().version()).putLong(first.position().ordinal());
-            out.putLong(first.millis()).putInt(bytes - RecordedChange.OVERHEAD_BYTES);
-            if (changes.size() > 1) {
-                out.putLong(last.version()).putLong(last.ordinal());
-                out.putShort(slots.getMin()).putShort(slots.getMax()).putShort(changes.size());
-            }
-        });
-        byte[] key = ReservedKeys.system(ReservedKeys.CHANGE, slots.getMax(), name);
-        if (changes.size() == 1) {
-            entries.put(key, first.change(), 0);
-        } else {
-            entries.put(
-                    key,
-                    out -> out.putEach(
-                            changes,
-                            one -> out.putZigzag(one.millis() - first.millis()).put(one.change())),
-                    0);
-        }
-        return ofKey(key);
-    }
-
     boolean hasOneChange() {
         return count == 1;
     }
@@ -103,11 +72,14 @@ record ChangeBlock(
         if (hasOneChange()) {
             return List.of(new RecordedChange(entries.get(key, KeyChange::read), firstMillis, bytes));
         }
-        return entries.get(
-                key,
-                in -> in.getList(count, () -> {
-                    long millis = firstMillis + in.getZigzag();
-                    return new RecordedChange(KeyChange.read(in), millis);
-                }));
+        return entries.get(key, in -> readChanges(in, count, firstMillis));
+    }
+
+    /** Reads the changes of a block that has more than one change. */
+    static List<RecordedChange> readChanges(ByteReader in, int count, long firstMillis) {
+        return in.getList(count, () -> {
+            long millis = firstMillis + in.getZigzag();
+            return new RecordedChange(KeyChange.read(in), millis);
+        });
     }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of a {@link History}, ordered by position.
@@ -35,10 +36,9 @@ final class ChangeLog {
     /** The stored blocks by their first positions. The positions of two blocks never overlap. */
     private final TreeMap<ChangePosition, ChangeBlock> blocks = new TreeMap<>();
 
-    /** The newest changes, which are not stored yet. */
-    private List<RecordedChange> buffer = new ArrayList<>();
+    /** The newest changes, which are not stored yet, or null if there are none. */
+    private @Nullable BlockBuilder buffer;
 
-    private int bufferBytes;
     private long bytes;
     private long storedBytes;
 
@@ -67,18 +67,21 @@ final class ChangeLog {
     }
 
     boolean hasBufferedChanges() {
-        return !buffer.isEmpty();
+        return buffer != null;
     }
 
     /** Adds a change to the buffer. The change must come after the changes that are already in the buffer. */
     void add(RecordedChange change) {
-        if (bufferBytes + change.bytes() > BLOCK_BYTES) {
+        if (buffer != null && buffer.bytes() + change.bytes() > BLOCK_BYTES) {
             flush();
         }
-        buffer.add(change);
-        bufferBytes += change.bytes();
+        if (buffer == null) {
+            buffer = new BlockBuilder(change);
+        } else {
+            buffer.add(change);
+        }
         bytes += change.bytes();
-        if (bufferBytes >= BLOCK_BYTES) {
+        if (buffer.bytes() >= BLOCK_BYTES) {
             flush();
         }
     }
@@ -93,24 +96,21 @@ final class ChangeLog {
 
     /** Stores the changes in the buffer. */
     void flush() {
-        if (!buffer.isEmpty()) {
+        if (buffer != null) {
             store(buffer);
-            buffer = new ArrayList<>();
-            bufferBytes = 0;
+            buffer = null;
         }
     }
 
-    private void store(List<RecordedChange> changes) {
-        ChangeBlock block = ChangeBlock.write(entries, watch, changes);
+    private void store(BlockBuilder changes) {
+        ChangeBlock block = changes.store(entries, watch);
         blocks.put(block.first(), block);
         storedBytes += block.storedBytes();
     }
 
     /** Returns the position of the newest change. The log must not be empty. */
     ChangePosition newestPosition() {
-        return buffer.isEmpty()
-                ? blocks.lastEntry().getValue().last()
-                : buffer.get(buffer.size() - 1).position();
+        return buffer == null ? blocks.lastEntry().getValue().last() : buffer.lastPosition();
     }
 
     /** Returns the log time of the change with the lowest position, or {@link Long#MAX_VALUE} if there is none. */
@@ -120,7 +120,7 @@ final class ChangeLog {
         } else if (!blocks.isEmpty()) {
             return oldestBlock().firstMillis();
         }
-        return buffer.isEmpty() ? Long.MAX_VALUE : buffer.get(0).millis();
+        return buffer == null ? Long.MAX_VALUE : buffer.firstMillis();
     }
 
     private ChangeBlock oldestBlock() {
@@ -149,16 +149,17 @@ final class ChangeLog {
     /** Stores the remaining changes of a block that was dropped in part. */
     void endDropping() {
         if (!unpacked.isEmpty()) {
-            store(List.copyOf(unpacked));
+            BlockBuilder rest = new BlockBuilder(unpacked.remove());
+            unpacked.forEach(rest::add);
+            store(rest);
             unpacked.clear();
         }
     }
 
     private RecordedChange takeOldest() {
         if (unpacked.isEmpty() && blocks.isEmpty()) {
-            unpacked.addAll(buffer);
-            buffer.clear();
-            bufferBytes = 0;
+            unpacked.addAll(Objects.requireNonNull(buffer).changes());
+            buffer = null;
         } else if (unpacked.isEmpty()) {
             ChangeBlock block = blocks.pollFirstEntry().getValue();
             storedBytes -= block.storedBytes();
@@ -248,7 +249,10 @@ final class ChangeLog {
                 return reader.partUpTo(reader.reached);
             }
         }
-        return reader.partUpTo(reader.addAll(buffer) ? end.max(reader.reached) : reader.reached);
+        boolean complete = buffer == null
+                || buffer.lastPosition().compareTo(reader.reached) <= 0
+                || reader.addAll(buffer.changes());
+        return reader.partUpTo(complete ? end.max(reader.reached) : reader.reached);
     }
 
     /** Collects the changes for one part of a response. */

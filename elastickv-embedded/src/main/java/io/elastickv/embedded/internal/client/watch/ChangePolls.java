@@ -44,7 +44,10 @@ public final class ChangePolls {
     /** The number of changes in one response from which a watch counts as busy. */
     private static final int BUSY_CHANGES = 8;
 
-    private static final long BUSY_PAUSE_NANOS = 10_000_000L;
+    /** A busy watch pauses for this time per change in the last response, up to {@link #MAX_PAUSE_NANOS}. */
+    private static final long PAUSE_PER_CHANGE_NANOS = 1_000_000L;
+
+    private static final long MAX_PAUSE_NANOS = 25_000_000L;
 
     /**
      * The size of a response from which a watch polls again at once. This is half the size at which a shard cuts a
@@ -196,7 +199,7 @@ public final class ChangePolls {
                 }
             }
         }
-        return changes >= BUSY_CHANGES ? BUSY_PAUSE_NANOS : 0;
+        return changes >= BUSY_CHANGES ? Math.min(MAX_PAUSE_NANOS, changes * PAUSE_PER_CHANGE_NANOS) : 0;
     }
 
     /** Starts a poll after the given pause, or adds the receiver to an equal poll that is already in progress. */
