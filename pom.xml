@@ -41,6 +41,7 @@
         <module>elastickv-api</module>
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
+        <module>elastickv-jgroups-raft</module>
         <module>integrations</module>
         <module>samples</module>
         <module>benchmarks</module>
@@ -157,6 +158,11 @@
                 <version>${project.version}</version>
                 <type>test-jar</type>
                 <scope>test</scope>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-jgroups-raft</artifactId>
+                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>

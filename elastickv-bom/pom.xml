@@ -28,6 +28,11 @@
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-jgroups-raft</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-redis-adapter</artifactId>
                 <version>${project.version}</version>
             </dependency>

@@ -84,6 +84,8 @@ public final class Elastickv {
     private int maxClusterVersion = ClusterVersion.CURRENT;
     private LongSupplier wallMillis = System::currentTimeMillis;
 
+    private @Nullable ReplicationEngine replication;
+
     private Elastickv() {}
 
     /**
@@ -616,6 +618,19 @@ public final class Elastickv {
         return this;
     }
 
+    /**
+     * Replicates through another engine instead of the built-in Raft implementation. All nodes of a cluster must use
+     * the same engine, and a data directory belongs to the engine that created it. To change the engine, export a
+     * backup and import it into a new cluster.
+     *
+     * @param engine the engine, such as {@code JGroupsRaft} from the module {@code elastickv-jgroups-raft}
+     * @return this builder
+     */
+    public Elastickv replication(ReplicationEngine engine) {
+        this.replication = Objects.requireNonNull(engine, "replication");
+        return this;
+    }
+
     /** Turns off the placement driver, for tests that place the replicas themselves. */
     Elastickv withoutPlacementDriver() {
         return driving(NodeConfig.Driving.OFF);
@@ -660,7 +675,7 @@ public final class Elastickv {
      *     how to fix the problem
      */
     public ElastickvNode start() {
-        return EmbeddedNode.start(check());
+        return replication == null ? EmbeddedNode.start(check()) : replication.start(check());
     }
 
     private NodeConfig check() {

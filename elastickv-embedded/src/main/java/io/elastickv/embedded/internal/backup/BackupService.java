@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ public final class BackupService implements Backups, AutoCloseable {
      */
     public record Node(
             String name,
-            NodeRpc rpc,
+            Rpc rpc,
             Supplier<@Nullable RouteTable> routes,
             Supplier<String> clusterId,
             Store store,

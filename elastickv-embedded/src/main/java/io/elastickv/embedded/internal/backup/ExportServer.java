@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.transport.Responder;
@@ -104,7 +104,7 @@ final class ExportServer {
     private void prepare(ByteBuffer payload, Responder responder) {
         Request request = BackupProtocol.request(payload);
         onLoop(request, responder, shard -> {
-            ReplicaGroup group = shard.group();
+            Replica group = shard.group();
             ReplicaStatus before = group.status();
             ShardExport.Reply reply = reply(group, responder);
             if (before.role() != Role.LEADER) {
@@ -148,7 +148,7 @@ final class ExportServer {
         return reservationsByShard.computeIfAbsent(shard, any -> new ViewReservations(System.nanoTime()));
     }
 
-    private void awaitTurn(Request request, ReplicaGroup group, ShardExport.Reply reply) {
+    private void awaitTurn(Request request, Replica group, ShardExport.Reply reply) {
         EventLoop loop = group.loop();
         Turns turns = turnsByShard.get(request.shard());
         if (turns == null || !turns.loop.equals(loop)) {
@@ -248,7 +248,7 @@ final class ExportServer {
         }
     }
 
-    private static ShardExport.Reply reply(@Nullable ReplicaGroup group, Responder responder) {
+    private static ShardExport.Reply reply(@Nullable Replica group, Responder responder) {
         return new ShardExport.Reply() {
             @Override
             public void granted(byte[]... answer) {
@@ -262,7 +262,7 @@ final class ExportServer {
         };
     }
 
-    private static void refuse(Responder responder, @Nullable ReplicaGroup group, String reason) {
+    private static void refuse(Responder responder, @Nullable Replica group, String reason) {
         ReplicaStatus status = group == null ? null : group.status();
         responder.reply(BackupProtocol.encode(
                 new Refusal(status == null ? 0 : status.term(), status == null ? null : status.leader(), reason)));

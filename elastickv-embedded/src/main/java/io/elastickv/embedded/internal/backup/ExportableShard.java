@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * @param ephemeralKeys returns the keys to leave out, because their values must not outlive their lock sessions
  */
 public record ExportableShard(
-        ReplicaGroup group,
+        Replica group,
         BooleanSupplier busy,
         Supplier<CapturedState> capture,
         Function<byte[], Optional<CapturedState>> excerpt,

@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.raft.FreezeCallback;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.storage.Timed;
@@ -52,7 +52,7 @@ final class ShardExport {
 
     private final String name;
     private final ExportableShard shard;
-    private final ReplicaGroup group;
+    private final Replica group;
     private final SpoolContext context;
     private final Runnable onViewClosed;
     private final byte[] prefix;

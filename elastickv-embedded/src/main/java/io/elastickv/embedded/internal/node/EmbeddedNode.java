@@ -1,24 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.Backups;
-import io.elastickv.api.Bytes;
 import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
-import io.elastickv.api.Codec;
-import io.elastickv.api.Coordination;
-import io.elastickv.api.DistributedMap;
-import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Functions;
-import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeMetrics;
-import io.elastickv.api.PartitionedMap;
-import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.txn.Coordinators;
-import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
@@ -46,15 +34,12 @@ import io.elastickv.embedded.internal.node.membership.Gossip;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.membership.OtherClusters;
 import io.elastickv.embedded.internal.node.placement.NodePlacement;
-import io.elastickv.embedded.internal.node.replica.Evictor;
 import io.elastickv.embedded.internal.node.replica.LeaderTracker;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.SessionKeeper;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
@@ -75,7 +60,7 @@ import org.slf4j.LoggerFactory;
  * A cluster node. It owns all of the node's components, and starts and stops them in order; see {@link Lifecycle}.
  * Thread-safe.
  */
-public final class EmbeddedNode implements ElastickvNode, ChannelListener {
+public final class EmbeddedNode extends AbstractNode implements ChannelListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedNode.class);
     private static final long EXPIRY_MILLIS = 100;
@@ -89,10 +74,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     private final @Nullable NodeStorage storage;
     private final ClusterChannel channel;
     private final Router router;
-    private final Callbacks callbacks;
-    private final Store store;
     private final NodeServices services;
-    private final Coordinators coordinators;
     private final LocalClusterView view;
     private final EventDispatcher events;
     private final NodeThreads threads;
@@ -127,23 +109,18 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         this.lifecycle = new Lifecycle(config.name());
         this.groups = new LocalGroups(config.name(), shards);
         this.threads = new NodeThreads(config.name(), groups::areQuiescent);
-        this.callbacks = new Callbacks(config, threads);
+        Callbacks callbacks = new Callbacks(config, threads);
 
         this.channel = new ClusterChannel(ClusterEntry.channel(config, directory, version), this);
         this.router = new Router(
                 config.name(),
                 channel.rpc(),
-                channel::isConnected,
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
         // When the router finds an outdated route, this node sends its status to its peers. The status contains the
         // node's catalog revision, so peers with a newer catalog respond, and this node then fetches their changes.
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
-        this.coordinators = new Coordinators(config.wallMillis());
-        Store plain = new Store(router, callbacks.completing(), config.calls().requestTimeout());
-        Transactions transactions = new Transactions(plain, coordinators, threads.callbacks(), callbacks.functions());
-        this.store = plain.with(transactions);
         this.events = new EventDispatcher(callbacks.executor());
         // Placement measurements must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
@@ -166,18 +143,10 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 this::broadcastStatus,
                 this::refuse);
 
-        this.backups = new BackupService(new BackupService.Node(
-                config.name(),
-                channel.rpc(),
-                router::table,
-                membership::clusterId,
-                store,
-                version,
-                groups::exportable,
-                config.storage().dataDirectory(),
-                config.wallMillis()));
-        this.services =
-                new NodeServices(context, store, callbacks, transactions.executor(), backups, membership::clusterId);
+        this.services = new NodeServices(new ServiceContext(
+                config, channel.rpc(), router, shards, threads, callbacks, version, membership::clusterId));
+        this.backups = services.backups();
+        Store store = services.store();
         this.control = new ControlProtocol(
                 config.name(),
                 channel.rpc()::call,
@@ -222,7 +191,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
                 lifecycle::failure,
                 this::broadcastStatusSoon);
         if (storage != null) {
-            new HistoryKeeper(context, store, storage.memory(), clock).begin();
+            services.limitHistories(storage.memory(), clock);
         }
         if (log != null) {
             log.onFailure(
@@ -272,12 +241,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         enterCluster();
         abandonment.begin();
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::broadcastStatus);
-        new Evictor(shards.values(), threads.readers(), clock, System::nanoTime).begin(threads, lifecycle::isOpen);
-        new SessionKeeper(shards.values(), version, ReplicaGroup::clockMillis).begin(threads);
-        callbacks.begin(threads);
-        services.begin();
+        services.begin(clock, lifecycle::isOpen);
         placement.begin(threads);
-        threads.every(STATUS_MILLIS, backups::expire);
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.everyEvenIfBlocked(EXPIRY_MILLIS, false, () -> router.expireWaiting(System.nanoTime(), entry::problem));
@@ -456,39 +421,8 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     }
 
     @Override
-    public KeyValueStore store() {
-        return store.blocking();
-    }
-
-    @Override
-    public <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return services.map(name, keys, values);
-    }
-
-    @Override
-    public <P, S, V> PartitionedMap<P, S, V> partitionedMap(
-            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
-        return services.partitionedMap(name, partitionKeys, sortKeys, values);
-    }
-
-    @Override
-    public Watch<Bytes, Bytes> watch(Bytes key) {
-        return services.watch(key, true);
-    }
-
-    @Override
-    public Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
-        return services.watch(prefix, false);
-    }
-
-    @Override
-    public Coordination coordination() {
-        return services.coordination.view();
-    }
-
-    @Override
-    public Functions functions() {
-        return services.functions;
+    protected NodeServices services() {
+        return services;
     }
 
     @Override
@@ -499,11 +433,6 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
     @Override
     public ClusterAdmin admin() {
         return view.admin();
-    }
-
-    @Override
-    public Backups backups() {
-        return backups;
     }
 
     @Override
@@ -567,10 +496,7 @@ public final class EmbeddedNode implements ElastickvNode, ChannelListener {
         if (storage != null) {
             storage.directory().waitForDescriptors(false);
         }
-        if (before == Lifecycle.State.OPEN) {
-            coordinators.close(store).join();
-        }
-        services.coordination.close();
+        services.close(before == Lifecycle.State.OPEN);
         entry.stop();
         if (before == Lifecycle.State.OPEN) {
             departure.begin();

@@ -7,8 +7,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
-import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -53,18 +52,18 @@ final class HistoryKeeper {
      */
     private static final Set<HistoryKeeper> IN_THIS_JVM = Collections.newSetFromMap(new WeakHashMap<>());
 
-    private record Watched(ShardHost host, Feeds.Usage usage, HistoryLimits limits) {}
+    private record Watched(LocalShard host, Feeds.Usage usage, HistoryLimits limits) {}
 
     private record Sent(long nanos, long maxBytes) {}
 
-    private final NodeContext context;
+    private final ServiceContext context;
     private final Store store;
     private final MemoryGuard memory;
     private final LongSupplier wallMillis;
-    private final Map<ShardHost, Sent> lastSent = new WeakHashMap<>();
-    private final Set<ShardHost> inFlight = ConcurrentHashMap.newKeySet();
+    private final Map<LocalShard, Sent> lastSent = new WeakHashMap<>();
+    private final Set<LocalShard> inFlight = ConcurrentHashMap.newKeySet();
 
-    HistoryKeeper(NodeContext context, Store store, MemoryGuard memory, LongSupplier wallMillis) {
+    HistoryKeeper(ServiceContext context, Store store, MemoryGuard memory, LongSupplier wallMillis) {
         this.context = context;
         this.store = store.direct();
         this.memory = memory;
@@ -81,7 +80,7 @@ final class HistoryKeeper {
 
     private List<Watched> watchedShards() {
         List<Watched> watched = new ArrayList<>();
-        for (ShardHost host : context.hosts().values()) {
+        for (LocalShard host : context.shards().values()) {
             Feeds feeds = host.stateMachine().system().feeds;
             Feeds.Usage usage = feeds.usage();
             if (usage.isWatched()) {
@@ -161,7 +160,7 @@ final class HistoryKeeper {
      * Sends a command without retrying. If the command fails, the condition that caused it persists, so a later
      * periodic check sends the command again.
      */
-    private void send(ShardHost host, int slot, Command command, long maxBytes) {
+    private void send(LocalShard host, int slot, Command command, long maxBytes) {
         long nowNanos = System.nanoTime();
         Sent last = lastSent.get(host);
         if (last != null && nowNanos - last.nanos < PAUSE_NANOS && maxBytes >= last.maxBytes) {

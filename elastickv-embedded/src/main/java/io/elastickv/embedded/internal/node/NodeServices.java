@@ -1,11 +1,12 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
+import io.elastickv.embedded.internal.backup.BackupService;
+import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
@@ -16,47 +17,74 @@ import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
+import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Resolver;
+import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.Callbacks;
-import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.replica.Evictor;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.node.replica.SessionKeeper;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.Role;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import java.util.Collection;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the services that applications use in addition to the key-value store: maps, watches, coordination and
- * functions.
+ * Everything that a node offers on top of its router: the key-value store, transactions, maps, watches, coordination,
+ * functions and backups, together with their background tasks. All replication engines share this class (ADR 0048).
  */
-final class NodeServices {
+public final class NodeServices {
+    private static final long EXPORT_EXPIRY_MILLIS = 1_000;
+
     final NodeCoordination coordination;
     final Functions functions;
+    private final ServiceContext context;
+    private final Coordinators coordinators;
     private final Store store;
+    private final BackupService backups;
     private final ChangePolls polls;
     private final MapServices maps;
-    private final NodeContext context;
     private final Resolver resolver;
 
-    NodeServices(
-            NodeContext context,
-            Store store,
-            Callbacks callbacks,
-            CallExecutor executor,
-            Backups backups,
-            Supplier<String> clusterId) {
-        String self = context.config().name();
+    /** Creates the services and registers their RPC handlers. */
+    public NodeServices(ServiceContext context) {
+        NodeConfig config = context.config();
+        Callbacks callbacks = context.callbacks();
+        String self = config.name();
         this.context = context;
-        this.store = store;
+        this.coordinators = new Coordinators(config.wallMillis());
+        Store plain = new Store(
+                context.router(), callbacks.completing(), config.calls().requestTimeout());
+        Transactions transactions =
+                new Transactions(plain, coordinators, context.threads().callbacks(), callbacks.functions());
+        CallExecutor executor = transactions.executor();
+        this.store = plain.with(transactions);
+        this.backups = new BackupService(new BackupService.Node(
+                self,
+                context.rpc(),
+                context.router()::table,
+                context.clusterId(),
+                store,
+                context.version(),
+                this::exportable,
+                config.storage().dataDirectory(),
+                config.wallMillis()));
         this.resolver = new Resolver(store);
         Executor threads = callbacks.own();
         Store background = store.completingOn(threads);
-        this.polls = new ChangePolls(background, callbacks.listening(), clusterId);
+        this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
         this.maps = new MapServices(
                 polls, backups, executor, new SizeBounds(self, background), threads, callbacks.functions());
         this.coordination = new NodeCoordination(
@@ -65,21 +93,36 @@ final class NodeServices {
                 context.threads().callbacks(),
                 key -> watch(key, true).on(threads));
         NodeFunctions nodeFunctions = new NodeFunctions(
-                self, store, context.router(), functionPeers(context.channel()), executor, callbacks.functions());
-        context.channel().rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
+                self, store, context.router(), functionPeers(context.rpc()), executor, callbacks.functions());
+        context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
     }
 
-    private static NodeFunctions.Peers functionPeers(ClusterChannel channel) {
+    /** Returns the client through which all services send their commands and queries. */
+    public Store store() {
+        return store;
+    }
+
+    /** Returns the backup service, which the engine must close. */
+    public BackupService backups() {
+        return backups;
+    }
+
+    private @Nullable ExportableShard exportable(int id) {
+        LocalShard shard = context.shards().get(id);
+        return shard == null ? null : shard.exportable();
+    }
+
+    private static NodeFunctions.Peers functionPeers(Rpc rpc) {
         return new NodeFunctions.Peers() {
             @Override
             public void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback) {
-                channel.rpc().call(peer, RpcMethods.CALL_FUNCTION, request, timeoutNanos, callback);
+                rpc.call(peer, RpcMethods.CALL_FUNCTION, request, timeoutNanos, callback);
             }
 
             @Override
             public boolean reaches(String peer) {
-                return channel.isConnected(peer);
+                return rpc.reaches(peer);
             }
         };
     }
@@ -97,17 +140,29 @@ final class NodeServices {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 
-    /** Starts the periodic task that finishes or resolves overdue transactions. */
-    void begin() {
-        context.threads()
-                .every(Resolver.PERIOD_MILLIS, () -> context.hosts().values().forEach(this::settle));
-        context.threads()
-                .every(
-                        SessionExpiry.CHECK_MILLIS,
-                        () -> context.hosts().values().forEach(this::checkLeases));
+    /** Starts to limit the memory that the watch histories of this node's replicas use. */
+    public void limitHistories(MemoryGuard memory, LongSupplier wallMillis) {
+        new HistoryKeeper(context, store, memory, wallMillis).begin();
     }
 
-    private void checkLeases(ShardHost host) {
+    /**
+     * Schedules the periodic tasks, which remove expired keys, sessions and exports, and resolve overdue transactions.
+     *
+     * @param wallMillis the clock that determines when keys expire
+     * @param open returns whether the node serves requests
+     */
+    public void begin(LongSupplier wallMillis, BooleanSupplier open) {
+        NodeThreads threads = context.threads();
+        Collection<? extends LocalShard> shards = context.shards().values();
+        new Evictor(shards, threads.readers(), wallMillis, System::nanoTime).begin(threads, open);
+        new SessionKeeper(shards, context.version(), Replica::clockMillis).begin(threads);
+        context.callbacks().begin(threads);
+        threads.every(EXPORT_EXPIRY_MILLIS, backups::expire);
+        threads.every(Resolver.PERIOD_MILLIS, () -> shards.forEach(this::settle));
+        threads.every(SessionExpiry.CHECK_MILLIS, () -> shards.forEach(this::checkLeases));
+    }
+
+    private void checkLeases(LocalShard host) {
         if (host.stateMachine().system().leases.needsChecks()) {
             host.loop()
                     .executeUnlessEnded(() -> SessionExpiry.check(
@@ -118,11 +173,23 @@ final class NodeServices {
         }
     }
 
-    private void settle(ShardHost host) {
+    private void settle(LocalShard host) {
         if (host.group().status().role() == Role.LEADER) {
             host.loop()
                     .executeUnlessEnded(() -> resolver.pass(
                             host.stateMachine().system(), host.group().clockMillis()));
         }
+    }
+
+    /**
+     * Ends this node's transactions and releases its locks. Must be called while the router still sends requests.
+     *
+     * @param serving whether the node has been serving requests until now
+     */
+    public void close(boolean serving) {
+        if (serving) {
+            coordinators.close(store).join();
+        }
+        coordination.close();
     }
 }

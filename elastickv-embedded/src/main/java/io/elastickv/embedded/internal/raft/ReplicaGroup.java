@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * votes nor acknowledges entries. If a checkpoint cannot be written or a snapshot cannot be fetched, the replica
  * continues with its current state.
  */
-public final class ReplicaGroup implements EventLoop.Ticker {
+public final class ReplicaGroup implements Replica, EventLoop.Ticker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaGroup.class);
 
@@ -166,6 +166,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
      * Resumes the heartbeats and election timers if the group is quiescent (idle, without heartbeats). This method is
      * called when a request is waiting for the group, so that the group detects a failed leader.
      */
+    @Override
     public void wake() {
         if (serves() && core.isQuiescent()) {
             guarded(core::wake);
@@ -186,17 +187,17 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** Returns the group's ID. */
+    @Override
     public int groupId() {
         return groupId;
     }
 
-    /** Returns the event loop that runs the group. */
+    @Override
     public EventLoop loop() {
         return loop;
     }
 
-    /** Returns a consistent view of the replica's status, which may be slightly out of date. Thread-safe. */
+    @Override
     public ReplicaStatus status() {
         return publisher.status();
     }
@@ -240,28 +241,24 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         return core.configuration();
     }
 
-    /**
-     * Returns how recent the local state is, as a time on the monotonic clock in nanoseconds. The local state is known
-     * to contain all writes that were acknowledged before the returned time. Returns {@link Long#MIN_VALUE} if no such
-     * time is known.
-     */
+    @Override
     public long freshAsOfNanos() {
         return reads.freshAsOfNanos();
     }
 
-    /** Returns the timestamp that this replica assigns to commands as leader, in milliseconds since the epoch. */
+    @Override
     public long clockMillis() {
         return clock.millis(loop.wallMillis(), loop.nowNanos());
     }
 
-    /** Returns the milliseconds by which {@link #clockMillis()} is ahead of this node's wall clock. Thread-safe. */
+    @Override
     public long clockAheadMillis() {
         return clock.aheadMillis();
     }
 
     // ---- requests from callers
 
-    /** Proposes a command for replication. The group takes ownership of {@code payload}. */
+    @Override
     public void propose(byte[] payload, ProposalCallback callback) {
         if (failed || closed) {
             callback.notProposed(Refusal.FAILED, null);
@@ -276,16 +273,12 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         loop.markDirty(this);
     }
 
-    /** Runs {@code task} when the proposals that are in progress now have been applied or have failed. */
+    @Override
     public void afterPendingProposals(Runnable task) {
         proposals.afterAll(task);
     }
 
-    /**
-     * Holds back proposals until {@link #thaw} is called, for at most {@code maxNanos}. {@code callback} is notified
-     * once all earlier entries have been applied. Only a leader can be frozen, and only one freeze can be active at a
-     * time.
-     */
+    @Override
     public void freeze(long maxNanos, FreezeCallback callback) {
         if (failed || closed) {
             callback.broken("the replica has stopped");
@@ -295,12 +288,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         loop.markDirty(this);
     }
 
-    /**
-     * Ends a freeze and resumes the proposals.
-     *
-     * @param token the token that was passed to {@link FreezeCallback#frozen}
-     * @return whether the group was frozen without interruption, and in the same term, until this call
-     */
+    @Override
     public boolean thaw(long token) {
         boolean lasted = freeze.thaw(token, loop.nowNanos());
         loop.markDirty(this);
@@ -308,6 +296,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
     }
 
     /** Starts a linearizable read. All reads of one event-loop iteration share one ReadIndex request. */
+    @Override
     public void read(ReadCallback callback) {
         if (failed || closed) {
             callback.failed(Refusal.FAILED, null);
@@ -408,7 +397,7 @@ public final class ReplicaGroup implements EventLoop.Ticker {
         }
     }
 
-    /** Returns whether the replica is running, which means that it has neither failed nor been closed. */
+    @Override
     public boolean serves() {
         return !failed && !closed;
     }

@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.LockRequest.Kind;
@@ -39,7 +39,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
 
     private static final long NOT_LEADING = -1;
 
-    private final ReplicaGroup group;
+    private final Replica group;
     private final EventLoop loop;
     private final ShardStateMachine machine;
     private final LockTable table;
@@ -58,7 +58,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     /** The value of {@link #plainWrites} up to which all those proposals are known to have ended. */
     private long settledPlainWrites;
 
-    LeaderQueue(ReplicaGroup group, ShardStateMachine machine) {
+    LeaderQueue(Replica group, ShardStateMachine machine) {
         this.group = group;
         this.loop = group.loop();
         this.machine = machine;

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.util.ArrayList;
@@ -28,7 +28,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,22 +88,14 @@ public final class Router implements Routes {
      *
      * @param self the name of this node
      * @param rpc the transport for requests to and from other nodes
-     * @param reachable tests whether a node is currently believed to be reachable
      * @param maxOperations the maximum number of in-flight operations of this node's callers
      * @param maxBytes the maximum total size of the keys and values in those operations
      */
-    public Router(String self, NodeRpc rpc, Predicate<String> reachable, int maxOperations, long maxBytes) {
-        this(
-                self,
-                callsOf(rpc, reachable),
-                rpc::register,
-                maxOperations,
-                maxBytes,
-                Backoff.RANDOM,
-                new SystemScheduler(self));
+    public Router(String self, Rpc rpc, int maxOperations, long maxBytes) {
+        this(self, callsOf(rpc), rpc::register, maxOperations, maxBytes, Backoff.RANDOM, new SystemScheduler(self));
     }
 
-    private static Attempts.Calls callsOf(NodeRpc rpc, Predicate<String> reachable) {
+    private static Attempts.Calls callsOf(Rpc rpc) {
         return new Attempts.Calls() {
             @Override
             public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
@@ -113,7 +104,7 @@ public final class Router implements Routes {
 
             @Override
             public boolean reaches(String peer) {
-                return reachable.test(peer);
+                return rpc.reaches(peer);
             }
         };
     }

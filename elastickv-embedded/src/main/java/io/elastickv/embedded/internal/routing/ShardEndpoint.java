@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.Collection;
@@ -60,7 +60,7 @@ public final class ShardEndpoint {
         void conflicted(Blocker blocker);
     }
 
-    private final ReplicaGroup group;
+    private final Replica group;
     private final ShardStateMachine stateMachine;
     private final Executor readers;
     private final KeyRelief relief;
@@ -71,7 +71,7 @@ public final class ShardEndpoint {
      *
      * @param readers runs the queries that may take long
      */
-    public ShardEndpoint(ReplicaGroup group, ShardStateMachine stateMachine, Executor readers) {
+    public ShardEndpoint(Replica group, ShardStateMachine stateMachine, Executor readers) {
         this.group = group;
         this.stateMachine = stateMachine;
         this.readers = readers;
@@ -80,7 +80,7 @@ public final class ShardEndpoint {
     }
 
     /** Returns the replica. */
-    public ReplicaGroup group() {
+    public Replica group() {
         return group;
     }
 

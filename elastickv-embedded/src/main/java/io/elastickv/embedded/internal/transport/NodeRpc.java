@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * reply is sent immediately. If the sending thread has called {@link ClusterChannel#batchSendsOfThisThread()}, it is
  * sent on that thread's next {@link ClusterChannel#flush()}.
  */
-public final class NodeRpc {
+public final class NodeRpc implements Rpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);
     private static final EncodedMessage NOTHING = EncodedMessage.of(new byte[0]);
 
@@ -29,11 +29,12 @@ public final class NodeRpc {
         this.channel = channel;
     }
 
-    /**
-     * Registers the handler for an RPC method.
-     *
-     * @throws IllegalStateException if the method already has a handler
-     */
+    @Override
+    public boolean reaches(String peer) {
+        return channel.isConnected(peer);
+    }
+
+    @Override
     public void register(int method, RpcHandler handler) {
         if (handlers.putIfAbsent(method, handler) != null) {
             throw new IllegalStateException("method " + method + " already has a handler");
@@ -46,6 +47,7 @@ public final class NodeRpc {
     }
 
     /** Like {@link #call(String, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload. */
+    @Override
     public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         call(peer, method, EncodedMessage.of(payload), timeoutNanos, callback);
     }

@@ -52,11 +52,11 @@ public final class Evictor {
      */
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
-    private final Collection<ShardHost> shards;
+    private final Collection<? extends LocalShard> shards;
     private final Executor readers;
     private final LongSupplier wallMillis;
     private final LongSupplier nanos;
-    private final Set<ShardHost> evicting = ConcurrentHashMap.newKeySet();
+    private final Set<LocalShard> evicting = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean scanning = new AtomicBoolean();
     private volatile long pauseUntilNanos;
 
@@ -66,7 +66,8 @@ public final class Evictor {
      * @param shards a live view of the replicas on this node
      * @param readers runs the scans
      */
-    public Evictor(Collection<ShardHost> shards, Executor readers, LongSupplier wallMillis, LongSupplier nanos) {
+    public Evictor(
+            Collection<? extends LocalShard> shards, Executor readers, LongSupplier wallMillis, LongSupplier nanos) {
         this.shards = shards;
         this.readers = readers;
         this.wallMillis = wallMillis;
@@ -90,7 +91,8 @@ public final class Evictor {
         if (nanos.getAsLong() - pauseUntilNanos < 0) {
             return;
         }
-        List<ShardHost> led = shards.stream()
+        List<LocalShard> led = shards.stream()
+                .map(LocalShard.class::cast)
                 .filter(host -> host.group().status().role() == Role.LEADER && !evicting.contains(host))
                 .toList();
         if (led.isEmpty() || !scanning.compareAndSet(false, true)) {
@@ -104,10 +106,10 @@ public final class Evictor {
         }
     }
 
-    private void scan(List<ShardHost> led) {
+    private void scan(List<LocalShard> led) {
         long began = nanos.getAsLong();
         boolean behind = false;
-        for (ShardHost host : led) {
+        for (LocalShard host : led) {
             try {
                 behind |= evict(host) == MOST_KEYS;
             } catch (RuntimeException | Error e) {
@@ -124,7 +126,7 @@ public final class Evictor {
         scanning.set(false);
     }
 
-    private int evict(ShardHost host) {
+    private int evict(LocalShard host) {
         long now = wallMillis.getAsLong() + host.group().clockAheadMillis();
         List<byte[]> expired = host.stateMachine().collectExpired(now, MOST_KEYS);
         if (!expired.isEmpty()) {
@@ -143,7 +145,7 @@ public final class Evictor {
      * Proposes the deletion of the keys, one batch after another. If a batch fails, the next scan finds its keys again.
      * Runs on the shard's event loop.
      */
-    private void propose(ShardHost host, List<byte[]> keys) {
+    private void propose(LocalShard host, List<byte[]> keys) {
         List<byte[]> first = first(keys);
         byte[] envelope = CommandCodec.encode(Envelope.of(new Command.EvictExpired(first)));
         host.endpoint().write(envelope, new ProposalCallback() {

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,15 +60,6 @@ public final class LocalGroups {
             return; // The node is closing, so treat the message as lost.
         }
         host.loop().executeUnlessEnded(() -> host.group().receive(sender, message));
-    }
-
-    /**
-     * Returns the interface through which a backup reads the local replica of {@code shard}, or null if this node has
-     * no open replica of the shard.
-     */
-    public @Nullable ExportableShard exportable(int shard) {
-        ShardHost host = hosts.get(shard);
-        return host == null ? null : host.exportable();
     }
 
     /**

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.SessionLimits;
@@ -33,9 +33,9 @@ public final class SessionKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(SessionKeeper.class);
     private static final long POLL_MILLIS = 1000;
 
-    private final Collection<ShardHost> shards;
+    private final Collection<? extends LocalShard> shards;
     private final ClusterVersion version;
-    private final ToLongFunction<ReplicaGroup> clock;
+    private final ToLongFunction<Replica> clock;
 
     /**
      * Creates an instance, which does nothing until {@link #begin} is called.
@@ -43,7 +43,8 @@ public final class SessionKeeper {
      * @param shards a live view of the replicas on this node
      * @param clock returns the time with which the group's leader stamps log entries, in milliseconds since 1970
      */
-    public SessionKeeper(Collection<ShardHost> shards, ClusterVersion version, ToLongFunction<ReplicaGroup> clock) {
+    public SessionKeeper(
+            Collection<? extends LocalShard> shards, ClusterVersion version, ToLongFunction<Replica> clock) {
         this.shards = shards;
         this.version = version;
         this.clock = clock;
@@ -62,14 +63,14 @@ public final class SessionKeeper {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
             return;
         }
-        for (ShardHost host : shards) {
+        for (LocalShard host : shards) {
             if (host.group().status().role() == Role.LEADER) {
                 host.loop().executeUnlessEnded(() -> look(host));
             }
         }
     }
 
-    private void look(ShardHost host) {
+    private void look(LocalShard host) {
         long nowMillis = clock.applyAsLong(host.group());
         if (host.stateMachine().wantsLimits(SessionLimits.DEFAULTS, nowMillis)) {
             propose(host, SessionLimits.DEFAULTS.command());
@@ -80,7 +81,7 @@ public final class SessionKeeper {
         }
     }
 
-    private static void propose(ShardHost host, Command command) {
+    private static void propose(LocalShard host, Command command) {
         byte[] envelope = CommandCodec.encode(Envelope.of(command));
         host.endpoint().write(envelope, new Logged(host.group().groupId(), command));
     }

@@ -1,8 +1,5 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.embedded.internal.backup.CheckpointedState;
-import io.elastickv.embedded.internal.backup.ExportableShard;
-import io.elastickv.embedded.internal.backup.MapExcerpt;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
@@ -23,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A replica on this node, with its Raft group, state machine, checkpoints and request endpoint. */
-public final class ShardHost {
+public final class ShardHost implements LocalShard {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardHost.class);
     /** A replica counts as caught up if at most this many committed entries are not applied yet. */
@@ -67,6 +64,7 @@ public final class ShardHost {
         return frames;
     }
 
+    @Override
     public ReplicaGroup group() {
         return group;
     }
@@ -75,19 +73,9 @@ public final class ShardHost {
         return checkpoints;
     }
 
+    @Override
     public ShardEndpoint endpoint() {
         return endpoint;
-    }
-
-    /** Returns the interface through which an export reads this replica. */
-    ExportableShard exportable() {
-        return new ExportableShard(
-                group,
-                stateMachine::isCapturing,
-                () -> new CheckpointedState(stateMachine.beginCapture()),
-                prefix -> MapExcerpt.of(stateMachine, prefix),
-                () -> stateMachine.system().intents.keysWithPendingExpiry(),
-                () -> stateMachine.system().leases.ephemeralKeys());
     }
 
     /** Returns the replica's load and size for a load report. May be called on any thread. */
@@ -112,6 +100,7 @@ public final class ShardHost {
         return origin;
     }
 
+    @Override
     public ShardStateMachine stateMachine() {
         return stateMachine;
     }
@@ -127,6 +116,7 @@ public final class ShardHost {
         return new SplitListener.Owner(origin.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
     }
 
+    @Override
     public EventLoop loop() {
         return group.loop();
     }

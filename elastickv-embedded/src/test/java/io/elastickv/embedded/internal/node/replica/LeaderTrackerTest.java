@@ -44,7 +44,7 @@ class LeaderTrackerTest {
                 ChannelConfig.builder("elastickv", SELF, new PeerAddress("127.0.0.1", 1), 1)
                         .build(),
                 new LocalReplicasTest.NoOpListener());
-        Router router = new Router(SELF, channel.rpc(), peer -> true, 10, 1_000);
+        Router router = new Router(SELF, channel.rpc(), 10, 1_000);
         router.open(
                 List.of(new Claim(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n2", "n3", "n4"))), id -> loop);
         route = Objects.requireNonNull(router.route(SHARD));

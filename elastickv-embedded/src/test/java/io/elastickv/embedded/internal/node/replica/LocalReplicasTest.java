@@ -106,7 +106,7 @@ final class LocalReplicasTest {
                         SELF,
                         hosts,
                         members,
-                        RunningReplicas.by(new Router(SELF, channel.rpc(), peer -> true, 10, 1_000), shard -> {}),
+                        RunningReplicas.by(new Router(SELF, channel.rpc(), 10, 1_000), shard -> {}),
                         host -> () -> {},
                         List::of,
                         () -> nanos),

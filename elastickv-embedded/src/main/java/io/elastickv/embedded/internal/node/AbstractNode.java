@@ -1,0 +1,63 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.api.Backups;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Coordination;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Functions;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.PartitionedMap;
+import io.elastickv.api.Watch;
+
+/** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
+public abstract class AbstractNode implements ElastickvNode {
+
+    /** Creates a node. */
+    protected AbstractNode() {}
+
+    /** Returns the node's services. */
+    protected abstract NodeServices services();
+
+    @Override
+    public KeyValueStore store() {
+        return services().store().blocking();
+    }
+
+    @Override
+    public <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
+        return services().map(name, keys, values);
+    }
+
+    @Override
+    public <P, S, V> PartitionedMap<P, S, V> partitionedMap(
+            String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
+        return services().partitionedMap(name, partitionKeys, sortKeys, values);
+    }
+
+    @Override
+    public Watch<Bytes, Bytes> watch(Bytes key) {
+        return services().watch(key, true);
+    }
+
+    @Override
+    public Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
+        return services().watch(prefix, false);
+    }
+
+    @Override
+    public Coordination coordination() {
+        return services().coordination.view();
+    }
+
+    @Override
+    public Functions functions() {
+        return services().functions;
+    }
+
+    @Override
+    public Backups backups() {
+        return services().backups();
+    }
+}

@@ -1,0 +1,43 @@
+package io.elastickv.embedded.internal.node.replica;
+
+import io.elastickv.embedded.internal.backup.CheckpointedState;
+import io.elastickv.embedded.internal.backup.ExportableShard;
+import io.elastickv.embedded.internal.backup.MapExcerpt;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.Replica;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+
+/** A replica on this node together with its state, as the services of every replication engine use it. */
+public interface LocalShard {
+
+    /** Returns the endpoint through which commands and queries reach the replica. */
+    ShardEndpoint endpoint();
+
+    /** Returns the replica. */
+    default Replica group() {
+        return endpoint().group();
+    }
+
+    /** Returns the state to which the replica applies its commands. */
+    default ShardStateMachine stateMachine() {
+        return endpoint().stateMachine();
+    }
+
+    /** Returns the event loop that runs the replica. */
+    default EventLoop loop() {
+        return group().loop();
+    }
+
+    /** Returns the operations that a backup needs. */
+    default ExportableShard exportable() {
+        ShardStateMachine machine = stateMachine();
+        return new ExportableShard(
+                group(),
+                machine::isCapturing,
+                () -> new CheckpointedState(machine.beginCapture()),
+                prefix -> MapExcerpt.of(machine, prefix),
+                () -> machine.system().intents.keysWithPendingExpiry(),
+                () -> machine.system().leases.ephemeralKeys());
+    }
+}
