@@ -1,9 +1,9 @@
 package io.elastickv.embedded;
 
+import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,15 +13,14 @@ import org.jspecify.annotations.Nullable;
 final class SettingChecks {
 
     private static final List<String> ANY_ADDRESS = List.of("0.0.0.0", "::", "*");
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
     private SettingChecks() {}
 
     /** Validates and returns the node's name, which is required. */
     static String name(@Nullable String name) {
-        if (name == null || !NAME.matcher(name).matches()) {
+        if (name == null || !NodeNames.isValid(name)) {
             throw new IllegalArgumentException("name = " + name
-                    + ": must be 1 to 64 letters, digits, '.', '_' or '-', and start with a letter or a digit"
+                    + ": " + NodeNames.RULE
                     + (name != null && !name.equals(name.strip()) ? "; there is white space around it" : ""));
         }
         return name;
@@ -29,7 +28,7 @@ final class SettingChecks {
 
     /** Validates the name of a zone. An empty name means that the node has no zone. */
     static void zone(String zone) {
-        if (!zone.isEmpty() && !NAME.matcher(zone).matches()) {
+        if (!zone.isEmpty() && !NodeNames.isValid(zone)) {
             throw new IllegalArgumentException("zone = " + zone
                     + ": must be up to 64 letters, digits, '.', '_' or '-', and start with a letter or a digit");
         }

@@ -1,0 +1,136 @@
+package io.elastickv.jgroupsraft;
+
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.ReplicationEngine;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.jgroupsraft.internal.node.EngineSettings;
+import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Objects;
+import org.jgroups.JChannel;
+
+/**
+ * A replication engine that runs the {@code RAFT} and {@code ELECTION} protocols of jgroups-raft in a JGroups stack.
+ * Pass an instance to {@link Elastickv#replication}:
+ *
+ * <pre>{@code
+ * ElastickvNode node = Elastickv.builder()
+ *         .name("a")
+ *         .port(7801)
+ *         .seeds("127.0.0.1:7801", "127.0.0.1:7802", "127.0.0.1:7803")
+ *         .dataDirectory(Path.of("data/a"))
+ *         .replication(JGroupsRaft.members("a", "b", "c"))
+ *         .start();
+ * node.awaitReady(Duration.ofSeconds(30)); // Returns once b and c have started too.
+ * }</pre>
+ *
+ * <p>The cluster has one Raft group, which appears as shard 0, and every node stores all data. Choose this engine if
+ * the application already runs JGroups or uses the tools of jgroups-raft. Choose the built-in default engine if the
+ * data or the load must be spread over several nodes.
+ *
+ * <h2>Members</h2>
+ *
+ * <p>All nodes name the same <em>founding members</em>, also after members have been added or removed. The cluster
+ * forms when all founding members have met for the first time. From then on, a majority of the current members is
+ * enough. A node that is not a member receives the data and serves requests, but does not vote until it is added:
+ *
+ * <pre>{@code
+ * node.admin().addReplica(0, "d", Duration.ofMinutes(5));
+ * node.admin().removeReplica(0, "a", Duration.ofSeconds(30));
+ * }</pre>
+ *
+ * <p>The methods of {@link ClusterAdmin} that split, merge or balance shards are not available with this engine.
+ *
+ * <h2>Network</h2>
+ *
+ * <p>By default, the node runs a TCP stack on the builder's address and finds the other nodes through the builder's
+ * seeds. The default stack is neither encrypted nor authenticated. To use other discovery protocols or encryption, pass
+ * a JGroups configuration to {@link #stack}, or a channel to {@link #channel}.
+ *
+ * <p>{@link Elastickv#start()} throws an {@link IllegalArgumentException} if the builder has a setting that this engine
+ * cannot honor, such as {@link Elastickv#storageless()}.
+ *
+ * <p>Instances are immutable and thread-safe. An instance without a {@linkplain #channel channel} can start any number
+ * of nodes.
+ */
+public final class JGroupsRaft extends ReplicationEngine {
+
+    private final EngineSettings settings;
+
+    private JGroupsRaft(EngineSettings settings) {
+        this.settings = settings;
+    }
+
+    /**
+     * Returns an engine for the cluster that has the given founding members.
+     *
+     * @param names the {@linkplain Elastickv#name names} of the founding members in any order; jgroups-raft uses these
+     *     names as raft IDs
+     * @return an engine that uses the default stack
+     * @throws IllegalArgumentException if no name is given, a name is repeated, or a name is not a valid node name
+     */
+    public static JGroupsRaft members(String... names) {
+        return members(Arrays.asList(Objects.requireNonNull(names, "members")));
+    }
+
+    /**
+     * Returns an engine for the cluster that has the given founding members.
+     *
+     * @param names the {@linkplain Elastickv#name names} of the founding members in any order; jgroups-raft uses these
+     *     names as raft IDs
+     * @return an engine that uses the default stack
+     * @throws IllegalArgumentException if no name is given, a name is repeated, or a name is not a valid node name
+     */
+    public static JGroupsRaft members(Collection<String> names) {
+        return new JGroupsRaft(EngineSettings.of(names));
+    }
+
+    /**
+     * Returns an engine that builds its channel from a JGroups XML configuration. The configuration contains the
+     * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft.
+     *
+     * @param xmlResourceOrFile the name of a class path resource, or the path of a file
+     * @return a new engine with the other settings of this engine
+     * @throws IllegalArgumentException if the name is blank, or if this engine already has a {@link #channel}
+     */
+    public JGroupsRaft stack(String xmlResourceOrFile) {
+        return new JGroupsRaft(settings.withStack(Objects.requireNonNull(xmlResourceOrFile, "stack")));
+    }
+
+    /**
+     * Returns an engine that runs on the application's channel. The engine adds the protocols of jgroups-raft. A
+     * channel can serve only one node.
+     *
+     * @param channel the application's channel
+     * @return a new engine with the other settings of this engine
+     * @throws IllegalArgumentException if this engine already has a {@link #stack}
+     */
+    public JGroupsRaft channel(JChannel channel) {
+        return new JGroupsRaft(settings.withChannel(Objects.requireNonNull(channel, "channel")));
+    }
+
+    /**
+     * Returns an engine that connects its channel to the JGroups cluster with the given name. All nodes must use the
+     * same name. The default is {@code "elastickv"}.
+     *
+     * @param name the name of the JGroups cluster
+     * @return a new engine with the other settings of this engine
+     * @throws IllegalArgumentException if the name is blank or has more than 255 characters
+     */
+    public JGroupsRaft clusterName(String name) {
+        return new JGroupsRaft(settings.withClusterName(Objects.requireNonNull(name, "clusterName")));
+    }
+
+    @Override
+    protected ElastickvNode start(NodeConfig config) {
+        return JGroupsRaftNode.start(config, settings);
+    }
+
+    @Override
+    public String toString() {
+        return "JGroupsRaft[members=" + settings.members() + ", clusterName=" + settings.clusterName() + "]";
+    }
+}
