@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * From either state, the node moves to FAILED after a disk error or if the cluster rejects it. A failed node answers
  * every request with the reason for the failure. Any state can move to CLOSED.
  */
-final class Lifecycle {
+public final class Lifecycle {
 
-    enum State {
+    /** The state of a node. */
+    public enum State {
         STARTING,
         OPEN,
         FAILED,
@@ -30,35 +31,34 @@ final class Lifecycle {
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile @Nullable String failure;
 
-    Lifecycle(String node) {
+    public Lifecycle(String node) {
         this.node = node;
     }
 
-    boolean isStarting() {
+    public boolean isStarting() {
         return state.get() == State.STARTING;
     }
 
-    boolean isOpen() {
+    public boolean isOpen() {
         return state.get() == State.OPEN;
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return state.get() == State.CLOSED;
     }
 
     /** Returns the reason why the node has stopped serving, or null if it has not failed. */
-    @Nullable
-    String failure() {
+    public @Nullable String failure() {
         return failure;
     }
 
     /** Moves from STARTING to OPEN. Has no effect in any other state. */
-    void open() {
+    public void open() {
         state.compareAndSet(State.STARTING, State.OPEN);
     }
 
     /** Moves from STARTING or OPEN to FAILED, and returns whether the state changed. */
-    boolean fail(String reason) {
+    public boolean fail(String reason) {
         State before = state.get();
         if (before == State.CLOSED || before == State.FAILED || !state.compareAndSet(before, State.FAILED)) {
             return false;
@@ -68,7 +68,7 @@ final class Lifecycle {
     }
 
     /** Moves to CLOSED and returns the previous state. */
-    State close() {
+    public State close() {
         return state.getAndSet(State.CLOSED);
     }
 
@@ -76,7 +76,7 @@ final class Lifecycle {
      * Wakes the threads in {@link #awaitReady}. Call this method after all work for the transition out of STARTING is
      * done.
      */
-    void settle() {
+    public void settle() {
         settled.countDown();
     }
 
@@ -87,7 +87,7 @@ final class Lifecycle {
      * @param obstacle describes why an open node cannot serve requests yet, or returns null if it can
      * @throws UnavailableException if the node fails, is closed, or is not ready in time; the message gives the reason
      */
-    void awaitReady(Duration timeout, Supplier<String> startupProblem, Supplier<@Nullable String> obstacle) {
+    public void awaitReady(Duration timeout, Supplier<String> startupProblem, Supplier<@Nullable String> obstacle) {
         long nanos = Timeouts.nanos(timeout);
         long deadlineNanos = System.nanoTime() + nanos;
         String problem = null;

@@ -1,30 +1,17 @@
 package io.elastickv.embedded.internal.node;
 
-import static io.elastickv.embedded.internal.node.LocalClusterAdmin.deadline;
-import static io.elastickv.embedded.internal.node.LocalClusterAdmin.invalid;
+import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.deadline;
 
 import io.elastickv.api.Automation;
-import io.elastickv.api.ClusterAdmin;
-import io.elastickv.api.ClusterEvent;
-import io.elastickv.api.ClusterEvents;
-import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ClusterView;
-import io.elastickv.api.InvalidRequestException;
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
-import io.elastickv.api.Readiness;
-import io.elastickv.api.ReplicaInfo;
-import io.elastickv.api.ShardInfo;
-import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
 import io.elastickv.embedded.internal.node.membership.Gossip;
@@ -32,36 +19,20 @@ import io.elastickv.embedded.internal.node.membership.LostMajorities;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.PlacementView;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.routing.RouteTable;
-import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link ClusterView} from this node's knowledge of the cluster. Thread-safe. */
-final class LocalClusterView implements ClusterView {
-
-    private static final int MAX_ATTRIBUTE_LENGTH = 256;
-    private static final int MAX_ATTRIBUTES = 64;
+final class LocalClusterView extends AbstractClusterView {
 
     private final NodeConfig config;
     private final Membership membership;
     private final Peers peers;
     private final Gossip gossip;
-    private final Router router;
-    private final Map<Integer, ShardHost> hosts;
     private final PlacementView placement;
-    private final ControlProtocol control;
-    private final ReadinessCheck readiness;
-    private final EventDispatcher events;
-    private final Supplier<@Nullable String> failure;
     private final Runnable tellOthers;
     private final LostMajorities majorities;
     private final LocalClusterAdmin admin;
@@ -82,24 +53,41 @@ final class LocalClusterView implements ClusterView {
             ReadinessCheck readiness,
             Supplier<@Nullable String> failure,
             Runnable tellOthers) {
+        super(
+                context.config(),
+                context.router(),
+                context.hosts(),
+                control,
+                readiness,
+                context.events(),
+                gossip.attributes(),
+                failure);
         this.config = context.config();
         this.membership = membership;
         this.peers = context.peers();
         this.gossip = gossip;
-        this.router = context.router();
-        this.hosts = context.hosts();
         this.placement = placement;
-        this.control = control;
-        this.readiness = readiness;
-        this.events = context.events();
-        this.failure = failure;
         this.tellOthers = tellOthers;
         this.majorities = new LostMajorities(config.name(), membership, peers, control, tellOthers);
         this.admin = new LocalClusterAdmin(context, store, placement, control, majorities);
     }
 
-    ClusterAdmin admin() {
+    @Override
+    protected AbstractClusterAdmin admin() {
         return admin;
+    }
+
+    @Override
+    protected void attributesChanged() {
+        tellOthers.run();
+    }
+
+    @Override
+    protected @Nullable String isolation() {
+        return membership.isStranded()
+                ? "node " + config.name()
+                        + " reaches neither an initial member of its cluster nor the majority of any shard"
+                : null;
     }
 
     @Override
@@ -108,103 +96,8 @@ final class LocalClusterView implements ClusterView {
     }
 
     @Override
-    public String localNode() {
-        return config.name();
-    }
-
-    @Override
     public List<NodeInfo> nodes() {
         return placement.describe(peers.nodes(gossip.own()));
-    }
-
-    @Override
-    public List<ShardInfo> shards() {
-        RouteTable table = router.table();
-        if (table == null) {
-            return List.of();
-        }
-        List<ShardInfo> shards = new ArrayList<>();
-        for (ShardRoute route : table.shards()) {
-            shards.add(info(table, route));
-        }
-        return List.copyOf(shards);
-    }
-
-    @Override
-    public ShardInfo shardOfSlot(int slot) {
-        if (slot < 0 || slot >= KeySlot.COUNT) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
-        }
-        RouteTable table = admin.openTable();
-        return info(table, table.ofSlot(slot));
-    }
-
-    private ShardInfo info(RouteTable table, ShardRoute route) {
-        String leader = route.leader();
-        ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
-        ShardHost host = hosts.get(route.id());
-        if (host != null && host.group().status().failed()) {
-            state = ShardInfo.State.FAILED;
-        }
-        return new ShardInfo(
-                route.id(),
-                table.slotsOf(route),
-                route.epoch(),
-                route.replicas(),
-                Optional.ofNullable(leader),
-                route.term(),
-                state);
-    }
-
-    @Deprecated
-    @Override
-    public List<ReplicaInfo> replication(int shardId, Duration timeout) {
-        ShardRoute route = admin.route(shardId);
-        long deadlineNanos = deadline(timeout);
-        String problem = "no leader is known";
-        while (System.nanoTime() - deadlineNanos < 0) {
-            String leader = route.leader();
-            if (leader != null) {
-                List<ReplicaInfo> answer = control.replication(leader, shardId, deadlineNanos);
-                if (answer != null) {
-                    return answer;
-                }
-                problem = "node " + leader + " did not answer as the shard's leader";
-            }
-            if (!Waiting.pause(10)) {
-                break;
-            }
-        }
-        throw new UnavailableException("shard " + shardId + ": " + problem + " within " + timeout);
-    }
-
-    @Override
-    public Readiness readiness(String node, Duration timeout) {
-        List<String> names = nodes().stream().map(NodeInfo::name).toList();
-        if (!names.contains(node)) {
-            throw invalid("node = " + node + ": there is no such node; the known nodes are " + names);
-        }
-        boolean isSelf = node.equals(config.name());
-        Readiness found = readiness.of(node, isSelf && config.storageless(), timeout);
-        String outage = isSelf ? outage() : null;
-        return outage == null ? found : new Readiness(node, List.of(outage), found.needed());
-    }
-
-    /**
-     * Returns the reason why every request through this node fails, or null if there is no such outage. Requests can
-     * fail even if this node's replicas have all their data, for example if the node is cut off from the cluster.
-     */
-    private @Nullable String outage() {
-        String reason = failure.get();
-        if (reason != null) {
-            return "node " + config.name() + " has stopped serving: " + reason;
-        }
-        return membership.isStranded()
-                ? "node " + config.name()
-                        + " reaches neither an initial member of its cluster nor the majority of any shard"
-                : null;
     }
 
     @Override
@@ -241,121 +134,5 @@ final class LocalClusterView implements ClusterView {
     @Override
     public int replicationFactor() {
         return placement.replicationFactor();
-    }
-
-    @Override
-    public void setAttribute(String name, String value) {
-        checkAttribute("attribute name", name);
-        checkAttribute("attribute value", value);
-        gossip.setAttribute(name, value, MAX_ATTRIBUTES);
-        tellOthers.run();
-    }
-
-    private static void checkAttribute(String field, @Nullable String text) {
-        if (text == null || text.length() > MAX_ATTRIBUTE_LENGTH) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    text == null
-                            ? field + " must not be null"
-                            : field + " has " + text.length() + " characters: must have at most "
-                                    + MAX_ATTRIBUTE_LENGTH);
-        }
-    }
-
-    @Override
-    public ClusterListener.Registration subscribe(ClusterListener listener) {
-        // Wrap the listener in a new object for each subscription. If the same listener is subscribed twice, closing
-        // one subscription twice then cannot remove the other.
-        ClusterListener subscription = event -> listener.onEvent(event);
-        add(subscription);
-        return () -> events.remove(subscription);
-    }
-
-    private void add(ClusterListener listener) {
-        events.add(listener);
-        String reason = failure.get();
-        if (reason != null) {
-            // The node has already failed. Send the failure event to the new listener, which would otherwise never
-            // receive it.
-            events.fireTo(listener, new ClusterEvent.NodeFailed(reason));
-        }
-    }
-
-    @Deprecated
-    @Override
-    public void addListener(ClusterEvents listener) {
-        add(new ClusterEventsAdapter(listener));
-    }
-
-    @Deprecated
-    @Override
-    public void removeListener(ClusterEvents listener) {
-        events.remove(new ClusterEventsAdapter(listener));
-    }
-
-    @Deprecated
-    @Override
-    public void transferLeadership(int shardId, String node, Duration timeout) {
-        admin.transferLeadership(shardId, node, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void addReplica(int shardId, String node, Duration timeout) {
-        admin.addReplica(shardId, node, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void removeReplica(int shardId, String node, Duration timeout) {
-        admin.removeReplica(shardId, node, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void setAutomation(Automation automation, Duration timeout) {
-        admin.setAutomation(automation, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void setReplicationFactor(int replicas, Duration timeout) {
-        admin.setReplicationFactor(replicas, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void drainNode(String node, Duration timeout) {
-        admin.drainNode(node, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void cancelDrain(String node, Duration timeout) {
-        admin.cancelDrain(node, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public int splitShard(int shardId, int firstSlot, Duration timeout) {
-        return admin.splitShard(shardId, firstSlot, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void mergeShards(int leftShardId, Duration timeout) {
-        admin.mergeShards(leftShardId, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public void moveReplica(int shardId, String from, String to, Duration timeout) {
-        admin.moveReplica(shardId, from, to, timeout);
-    }
-
-    @Deprecated
-    @Override
-    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
-        return admin.goOnWithout(lostNodes, timeout);
     }
 }

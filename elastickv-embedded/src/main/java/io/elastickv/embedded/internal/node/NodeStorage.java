@@ -218,8 +218,11 @@ public final class NodeStorage implements AutoCloseable {
 
     /** Returns the counters of the log, the checkpoints and the snapshot transfers. */
     NodeMetrics metrics() {
-        CheckpointMetrics.Counts counts = checkpoints.figures().counts();
-        NodeLogStats stats = log.stats();
+        return metrics(log.stats(), checkpoints.figures().counts());
+    }
+
+    /** Converts the counters of a log and of checkpoints to the public type. */
+    public static NodeMetrics metrics(NodeLogStats stats, CheckpointMetrics.Counts counts) {
         return new NodeMetrics(
                 stats.fsyncs(),
                 stats.frames(),

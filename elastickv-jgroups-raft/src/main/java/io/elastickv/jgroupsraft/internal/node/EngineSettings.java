@@ -59,6 +59,11 @@ public record EngineSettings(
         return new EngineSettings(List.copyOf(sorted), null, null, DEFAULT_CLUSTER_NAME);
     }
 
+    /** Returns whether the application has supplied neither a stack nor a channel. */
+    public boolean usesDefaultStack() {
+        return stack == null && channel == null;
+    }
+
     /** Returns these settings with a JGroups configuration. */
     public EngineSettings withStack(String xmlResourceOrFile) {
         return new EngineSettings(members, xmlResourceOrFile, channel, clusterName);

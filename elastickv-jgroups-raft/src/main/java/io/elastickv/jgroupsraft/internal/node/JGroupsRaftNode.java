@@ -8,6 +8,7 @@ public final class JGroupsRaftNode {
     private JGroupsRaftNode() {}
 
     /** Starts a node. */
+    @SuppressWarnings("DoNotCallSuggester")
     public static ElastickvNode start(NodeConfig config, EngineSettings settings) {
         throw new UnsupportedOperationException("node " + config.name() + " of " + settings.members());
     }

@@ -21,16 +21,13 @@ import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class also sends and handles requests of {@link ReplicaProtocol} and {@link OwnershipProtocol}.
  */
-public final class ControlProtocol {
+public final class ControlProtocol extends ControlClient {
 
     private static final long APPLIED_TIMEOUT_NANOS = 500_000_000L;
     private static final byte[] NO = {0};
@@ -58,7 +55,6 @@ public final class ControlProtocol {
 
     private final String self;
     private final ReplicaChanges.Calls calls;
-    private final Waiting waiting;
     private final Map<Integer, ShardHost> shards;
     private final ReplicaChanges changes;
     private final OwnershipChanges owners;
@@ -76,10 +72,10 @@ public final class ControlProtocol {
             Executor readers,
             SlotMoves.Sizes sizes,
             ClusterVersion version) {
+        super(calls, waiting);
         this.changes = changes;
         this.self = self;
         this.calls = calls;
-        this.waiting = waiting;
         this.shards = shards;
         this.owners = new OwnershipChanges(self, shards);
         this.moves = new SlotMoves(owners, calls, readers, sizes, version);
@@ -123,52 +119,6 @@ public final class ControlProtocol {
         if (handlers.put(method, handler) != null) {
             throw new IllegalStateException("method " + method + " already has a handler");
         }
-    }
-
-    /**
-     * Requests the progress of a shard's replicas from {@code leader}. Returns null if that node is not the leader or
-     * does not respond.
-     */
-    public @Nullable List<ReplicaInfo> replication(String leader, int shard, long deadlineNanos) {
-        byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        byte[] answer = ask(leader, RpcMethods.REPLICATION_STATUS, request, deadlineNanos);
-        if (answer == null || answer.length == 0 || answer[0] == 0) {
-            return null;
-        }
-        return ByteReader.decodeNext(
-                "the answer of node " + leader,
-                ByteBuffer.wrap(answer).position(1),
-                in -> List.copyOf(in.getList(in.getShort(), () -> readReplica(in))));
-    }
-
-    private static ReplicaInfo readReplica(ByteReader in) {
-        return new ReplicaInfo(
-                in.getText(),
-                in.getBoolean(),
-                in.getBoolean(),
-                in.getLong(),
-                in.getLong(),
-                Duration.ofNanos(Math.max(0, in.getLong())));
-    }
-
-    /**
-     * Requests that {@code leader} transfer the leadership to {@code target}. Returns true if that node is the leader
-     * and will attempt the transfer.
-     */
-    public boolean transfer(String leader, int shard, String target, long deadlineNanos) {
-        byte[] name = target.getBytes(UTF_8);
-        byte[] request = ByteWriter.encode(out -> out.putInt(shard).putRaw(name));
-        byte[] answer = ask(leader, RpcMethods.TRANSFER_LEADERSHIP, request, deadlineNanos);
-        return answer != null && answer.length == 1 && answer[0] == 1;
-    }
-
-    /**
-     * Requests that {@code leader} take the next step of adding or removing a replica. Returns null if the leader does
-     * not respond.
-     */
-    public @Nullable Answer change(String leader, ReplicaProtocol.Change change, long deadlineNanos) {
-        byte[] answer = ask(leader, RpcMethods.CHANGE_REPLICAS, change.encode(), deadlineNanos);
-        return changed(answer);
     }
 
     /**
@@ -263,48 +213,8 @@ public final class ControlProtocol {
         return changed(ask(node, RpcMethods.REMOVE_REPLICA, request, deadlineNanos));
     }
 
-    private static @Nullable Answer changed(byte @Nullable [] answer) {
-        return answer == null ? null : ReplicaProtocol.answer(ByteBuffer.wrap(answer));
-    }
-
     private static Consumer<Answer> replyTo(Responder responder) {
         return answer -> responder.reply(ReplicaProtocol.encode(answer));
-    }
-
-    /**
-     * Sends a request and waits for the response for one second or until the deadline, whichever comes first. Returns
-     * null if the node does not respond in that time.
-     */
-    public byte @Nullable [] ask(String node, int method, byte[] request, long deadlineNanos) {
-        CompletableFuture<byte[]> future = new CompletableFuture<>();
-        long nanos = Math.max(1, Math.min(deadlineNanos - waiting.nanos(), 1_000_000_000L));
-        RpcHandler handler = node.equals(self) ? handlers.get(method) : null;
-        if (handler != null) {
-            Responder responder = Responders.to(future);
-            handler.handle(self, ByteBuffer.wrap(request), responder);
-        } else {
-            calls.call(node, method, request, nanos, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    byte[] bytes = new byte[answer.remaining()];
-                    answer.get(bytes);
-                    future.complete(bytes);
-                }
-
-                @Override
-                public void failure(RpcFailure failure) {
-                    future.completeExceptionally(new IOException(failure.name()));
-                }
-            });
-        }
-        try {
-            return waiting.get(future, nanos);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return null;
-        } catch (ExecutionException | TimeoutException e) {
-            return null; // The caller retries until its deadline.
-        }
     }
 
     private void onReplication(String from, ByteBuffer payload, Responder responder) {
@@ -323,25 +233,24 @@ public final class ControlProtocol {
         if (status.role() != Role.LEADER) {
             return NO;
         }
-        List<PeerProgress> progress = group.progress();
-        return ByteWriter.encode(out -> {
-            out.putByte(1);
-            out.putShort(progress.size() + 1);
-            out.putText(self);
-            out.putBoolean(true);
-            out.putBoolean(true);
-            out.putLong(status.lastIndex());
-            out.putLong(status.commitIndex());
-            out.putLong(0);
-            for (PeerProgress peer : progress) {
-                out.putText(MemberId.node(peer.peer()));
-                out.putBoolean(false);
-                out.putBoolean(peer.voter());
-                out.putLong(kept(peer, changes.isLost(peer.peer()), status.commitIndex()));
-                out.putLong(status.commitIndex());
-                out.putLong(nowNanos - peer.lastContactNanos());
-            }
-        });
+        List<ReplicaInfo> replicas = new ArrayList<>();
+        replicas.add(new ReplicaInfo(self, true, true, status.lastIndex(), status.commitIndex(), Duration.ZERO));
+        for (PeerProgress peer : group.progress()) {
+            replicas.add(new ReplicaInfo(
+                    MemberId.node(peer.peer()),
+                    false,
+                    peer.voter(),
+                    kept(peer, changes.isLost(peer.peer()), status.commitIndex()),
+                    status.commitIndex(),
+                    Duration.ofNanos(nowNanos - peer.lastContactNanos())));
+        }
+        return encode(replicas);
+    }
+
+    @Override
+    @Nullable
+    RpcHandler localHandler(String node, int method) {
+        return node.equals(self) ? handlers.get(method) : null;
     }
 
     /**

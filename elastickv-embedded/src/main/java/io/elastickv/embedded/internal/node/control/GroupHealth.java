@@ -22,6 +22,7 @@ final class GroupHealth {
     private final String name;
     private final int wanted;
     private final boolean everywhere;
+    private final boolean permanentLearners;
     private long firstIndex = -1;
     private List<ReplicaInfo> replicas = List.of();
     private Duration asked = Duration.ZERO;
@@ -35,6 +36,16 @@ final class GroupHealth {
      * @param everywhere whether every node should have a replica
      */
     GroupHealth(String name, int wanted, boolean everywhere) {
+        this(name, wanted, everywhere, false);
+    }
+
+    /** Returns a tracker for a group that has a replica on every node, and whose learners may never become voters. */
+    static GroupHealth withPermanentLearners(String name) {
+        return new GroupHealth(name, 1, true, true);
+    }
+
+    private GroupHealth(String name, int wanted, boolean everywhere, boolean permanentLearners) {
+        this.permanentLearners = permanentLearners;
         this.name = name;
         this.wanted = wanted;
         this.everywhere = everywhere;
@@ -64,7 +75,8 @@ final class GroupHealth {
         Set<String> now = new HashSet<>();
         Set<String> incomplete = new HashSet<>();
         for (ReplicaInfo replica : answer) {
-            boolean whole = isHeard(replica) && replica.voter() && replica.matchIndex() >= firstIndex;
+            boolean whole =
+                    isHeard(replica) && (replica.voter() || permanentLearners) && replica.matchIndex() >= firstIndex;
             (whole ? now : incomplete).add(replica.node());
         }
         // While a node rebuilds a replica that it has lost, the group lists both the lost replica and the new one as
@@ -120,10 +132,16 @@ final class GroupHealth {
         if (replicas.isEmpty()) {
             return name + ": no leader answers";
         }
-        if (replicas.stream().noneMatch(replica -> replica.node().equals(node))) {
+        if (replicas.stream()
+                .noneMatch(replica -> replica.node().equals(node) && (replica.voter() || !permanentLearners))) {
             return null;
         }
-        long left = complete.stream().filter(other -> !other.equals(node)).count();
+        long left = replicas.stream()
+                .filter(ReplicaInfo::voter)
+                .map(ReplicaInfo::node)
+                .distinct()
+                .filter(other -> complete.contains(other) && !other.equals(node))
+                .count();
         int quorum = majority(voters());
         return left >= quorum
                 ? null
@@ -142,7 +160,9 @@ final class GroupHealth {
             if (!complete.contains(node)) {
                 String how = !isHeard(replica)
                         ? "does not answer"
-                        : replica.voter() && replica.matchIndex() > 0 ? "is catching up" : "is being created";
+                        : (replica.voter() || permanentLearners) && replica.matchIndex() > 0
+                                ? "is catching up"
+                                : "is being created";
                 incomplete.add("the replica on " + node + " " + how);
             }
         });

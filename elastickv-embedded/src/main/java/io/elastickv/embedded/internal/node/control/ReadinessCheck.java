@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,18 +43,37 @@ public final class ReadinessCheck {
     private static final long PAUSE_MILLIS = 20;
 
     private final String self;
-    private final Supplier<CatalogState> catalog;
+    /** Creates a tracker for each group, given whether the node is storage-less. Empty until the cluster has formed. */
+    private final Function<Boolean, Map<Integer, GroupHealth>> trackers;
+
     private final Router router;
-    private final ControlProtocol control;
+    private final ControlClient control;
     /**
      * The groups for which this node had a complete replica, or needed no replica, when the group's leader last
      * responded.
      */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
-    public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlProtocol control) {
+    /** Creates a check of the groups that the catalog lists. */
+    public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlClient control) {
+        this(self, router, control, storageless -> groups(catalog.get(), storageless));
+    }
+
+    /** Returns a check of a single group that has a replica on every node. The replicas need not be voters. */
+    public static ReadinessCheck ofOneGroup(String self, int group, Router router, ControlClient control) {
+        return new ReadinessCheck(
+                self,
+                router,
+                control,
+                storageless -> router.table() == null
+                        ? Map.of()
+                        : Map.of(group, GroupHealth.withPermanentLearners(GroupName.of(group))));
+    }
+
+    private ReadinessCheck(
+            String self, Router router, ControlClient control, Function<Boolean, Map<Integer, GroupHealth>> trackers) {
         this.self = self;
-        this.catalog = catalog;
+        this.trackers = trackers;
         this.router = router;
         this.control = control;
     }
@@ -66,12 +86,11 @@ public final class ReadinessCheck {
     public Readiness of(String node, boolean storageless, Duration timeout) {
         long began = System.nanoTime();
         long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), MAX_CHECK_NANOS);
-        CatalogState known = catalog.get();
-        if (known.revision() == 0) {
+        Map<Integer, GroupHealth> groups = trackers.apply(storageless);
+        if (groups.isEmpty()) {
             List<String> why = List.of("the cluster has not formed yet");
             return new Readiness(node, why, why);
         }
-        Map<Integer, GroupHealth> groups = groups(known, storageless);
         Map<Integer, GroupHealth> open = new TreeMap<>(groups);
         do {
             open.entrySet().removeIf(group -> {
@@ -120,6 +139,9 @@ public final class ReadinessCheck {
     }
 
     private static Map<Integer, GroupHealth> groups(CatalogState known, boolean storageless) {
+        if (known.revision() == 0) {
+            return Map.of();
+        }
         int staying = (int) known.nodes().values().stream()
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();

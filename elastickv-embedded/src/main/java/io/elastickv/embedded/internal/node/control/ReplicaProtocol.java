@@ -103,7 +103,8 @@ public final class ReplicaProtocol {
             });
         }
 
-        static Change decode(ByteBuffer buffer) {
+        /** Decodes a request, or throws {@link IllegalArgumentException} if the bytes are malformed. */
+        public static Change decode(ByteBuffer buffer) {
             return ByteReader.decode("message about replicas", buffer, in -> {
                 int shard = in.getInt();
                 int what = in.getByte();

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -92,6 +91,11 @@ public final class Gossip {
             responder.reply(answer(status));
             onStatus(from, status);
         });
+    }
+
+    /** Returns the live map of the attributes that this node sends with its status. */
+    public Map<String, String> attributes() {
+        return attributes;
     }
 
     /** Returns this node's current status. */
@@ -193,19 +197,5 @@ public final class Gossip {
                 listener.leaderChanged(id, shard.term(), from);
             }
         });
-    }
-
-    /**
-     * Sets an attribute of this node.
-     *
-     * @throws InvalidRequestException if the attribute is new and the node already has {@code most} attributes
-     */
-    public void setAttribute(String name, String value, int most) {
-        if (!attributes.containsKey(name) && attributes.size() >= most) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "attribute " + name + ": a node has at most " + most + " attributes");
-        }
-        attributes.put(name, value);
     }
 }

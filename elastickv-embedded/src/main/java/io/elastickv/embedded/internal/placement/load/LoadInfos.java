@@ -4,19 +4,21 @@ import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.ShardLoadInfo;
+import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
-import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.HotKey;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a {@link LoadTable} to the load types of the public API. */
@@ -35,18 +37,31 @@ public final class LoadInfos {
         List<ShardLoadInfo> shardInfos = new ArrayList<>();
         catalog.shards().values().stream()
                 .sorted(Comparator.comparingInt(shard -> shard.slots().first()))
-                .forEach(shard -> shardInfos.add(of(shard, shards.get(shard.id()))));
-        return new ClusterLoads(asOf, nodes(table.nodes(nowMillis), catalog), shardInfos);
+                .forEach(shard ->
+                        shardInfos.add(of(shard.id(), shard.slots(), shard.relieved(), shards.get(shard.id()))));
+        Predicate<String> active = name -> {
+            CatalogNode known = catalog.nodes().get(name);
+            return known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE;
+        };
+        return new ClusterLoads(asOf, nodes(table.nodes(nowMillis), active), shardInfos);
     }
 
-    private static ShardLoadInfo of(CatalogShard shard, @Nullable ShardLoadStats stats) {
+    /** Returns the loads of a cluster without a catalog, whose only shard owns the given slots. */
+    public static ClusterLoads ofOneShard(LoadTable table, int shard, SlotRange slots, long nowMillis) {
+        return new ClusterLoads(
+                Instant.ofEpochMilli(nowMillis),
+                nodes(table.nodes(nowMillis), name -> true),
+                List.of(of(shard, slots, List.of(), table.shards(nowMillis).get(shard))));
+    }
+
+    private static ShardLoadInfo of(
+            int shard, SlotRange slots, Collection<RelievedKey> relieved, @Nullable ShardLoadStats stats) {
         if (stats == null) {
-            return new ShardLoadInfo(
-                    shard.id(), List.of(shard.slots()), Optional.empty(), 0, 0, 0, 0, 0, 0, 0, List.of());
+            return new ShardLoadInfo(shard, List.of(slots), Optional.empty(), 0, 0, 0, 0, 0, 0, 0, List.of());
         }
         return new ShardLoadInfo(
-                shard.id(),
-                List.of(shard.slots()),
+                shard,
+                List.of(slots),
                 Optional.ofNullable(stats.leader()),
                 stats.readsPerSecond(),
                 stats.writesPerSecond(),
@@ -55,16 +70,16 @@ public final class LoadInfos {
                 stats.steadyOpsPerSecond(),
                 stats.entries(),
                 stats.sizeBytes(),
-                keys(shard, stats.hotKeys()));
+                keys(relieved, stats.hotKeys()));
     }
 
-    private static List<HotKeyInfo> keys(CatalogShard shard, List<HotKey> hot) {
+    private static List<HotKeyInfo> keys(Collection<RelievedKey> relievedKeys, List<HotKey> hot) {
         List<HotKeyInfo> keys = new ArrayList<>();
         for (HotKey key : hot) {
-            boolean relieved = shard.relieved().contains(new RelievedKey(key.slot(), key.key()));
+            boolean relieved = relievedKeys.contains(new RelievedKey(key.slot(), key.key()));
             keys.add(new HotKeyInfo(key.slot(), key.key(), key.shareOfSlot(), relieved));
         }
-        for (RelievedKey key : shard.relieved()) {
+        for (RelievedKey key : relievedKeys) {
             if (keys.stream().noneMatch(each -> each.key().equals(key.key()))) {
                 keys.add(new HotKeyInfo(key.slot(), key.key(), 0, true));
             }
@@ -72,12 +87,11 @@ public final class LoadInfos {
         return keys;
     }
 
-    private static List<NodeLoadInfo> nodes(Map<String, NodeLoadStats> nodes, CatalogState catalog) {
+    private static List<NodeLoadInfo> nodes(Map<String, NodeLoadStats> nodes, Predicate<String> isActive) {
         double sum = 0;
         int active = 0;
         for (NodeLoadStats node : nodes.values()) {
-            CatalogNode known = catalog.nodes().get(node.node());
-            if (known == null || known.lifecycle() == NodeState.Lifecycle.ACTIVE) {
+            if (isActive.test(node.node())) {
                 active++;
                 sum += node.cost();
             }

@@ -1,0 +1,161 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.LockInfo;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.client.coordination.LockAdmin;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.time.Duration;
+import java.util.List;
+
+/** Implements the parts of {@link ClusterAdmin} that do not depend on the replication engine. Thread-safe. */
+public abstract class AbstractClusterAdmin implements ClusterAdmin {
+
+    private final String self;
+    private final Router router;
+    private final Store store;
+    private final ControlClient control;
+
+    /** Creates an instance for the node named {@code self}. */
+    protected AbstractClusterAdmin(String self, Router router, Store store, ControlClient control) {
+        this.self = self;
+        this.router = router;
+        this.store = store;
+        this.control = control;
+    }
+
+    @Override
+    public void transferLeadership(int shardId, String target, Duration timeout) {
+        ShardRoute route = route(shardId);
+        if (!route.replicas().contains(target)) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    "shard " + shardId + " has no replica on node " + target + "; its replicas are on "
+                            + route.replicas());
+        }
+        moveLeadership(route, target, timeout);
+    }
+
+    /** Asks the shard's leader to transfer the leadership until {@code target} leads the shard. */
+    protected void moveLeadership(ShardRoute route, String target, Duration timeout) {
+        int shardId = route.id();
+        long deadlineNanos = deadline(timeout);
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String leader = route.leader();
+            if (target.equals(leader)) {
+                return;
+            }
+            if (leader != null) {
+                control.transfer(leader, shardId, target, deadlineNanos);
+            }
+            if (!Waiting.pause(10)) {
+                break;
+            }
+        }
+        throw new UnavailableException("shard " + shardId + ": the leadership did not move to " + target + " within "
+                + timeout + "; the current leader is " + route.leader());
+    }
+
+    @Override
+    public void addReplica(int shardId, String target, Duration timeout) {
+        change(shardId, true, target, timeout);
+    }
+
+    @Override
+    public void removeReplica(int shardId, String target, Duration timeout) {
+        change(shardId, false, target, timeout);
+    }
+
+    @Override
+    public List<LockInfo> locks(Duration timeout) {
+        return store.withTimeout(timeout).await(false, LockAdmin::list);
+    }
+
+    @Override
+    public int forceRelease(String name, Duration timeout) {
+        return store.withTimeout(timeout).await(true, here -> LockAdmin.forceRelease(here, name));
+    }
+
+    private void change(int shardId, boolean add, String target, Duration timeout) {
+        ShardRoute route = route(shardId);
+        ReplicaProtocol.Change change = new ReplicaProtocol.Change(shardId, add, target);
+        long deadlineNanos = deadline(timeout);
+        boolean begun = false;
+        String problem = "no leader is known";
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String leader = route.leader();
+            if (leader != null) {
+                Answer answer = control.change(leader, change, deadlineNanos);
+                if (answer == null) {
+                    // If the deadline cut this request short, keep the error text from an earlier request, which says
+                    // more than "did not answer".
+                    if (!begun || System.nanoTime() - deadlineNanos < 0) {
+                        problem = "node " + leader + " did not answer as the shard's leader";
+                    }
+                    begun = true; // The leader may have started the change even though it did not answer.
+                } else {
+                    switch (answer.state()) {
+                        case DONE -> {
+                            if (begun) {
+                                return;
+                            }
+                            throw invalid("shard " + shardId + ": " + answer.text() + (add ? " already" : ""));
+                        }
+                        case REFUSED -> throw invalid("shard " + shardId + ": " + answer.text());
+                        case LATER -> {
+                            begun = true;
+                            problem = answer.text();
+                        }
+                        case NO_LEADER -> problem = "node " + leader + " has lost the shard's leadership";
+                    }
+                }
+            }
+            if (!Waiting.pause(10)) {
+                break;
+            }
+        }
+        String trouble = route.trouble();
+        throw new UnavailableException("shard " + shardId + ": "
+                + (add ? "there is still no replica on node " : "there is still a replica on node ") + target
+                + " after " + timeout + ": " + problem + (trouble == null ? "" : "; " + trouble));
+    }
+
+    /** Returns the route table, or throws {@link UnavailableException} if the cluster has not formed yet. */
+    public final RouteTable openTable() {
+        RouteTable table = router.table();
+        if (table == null) {
+            throw new UnavailableException("node " + self + ": the cluster has not formed yet");
+        }
+        return table;
+    }
+
+    /** Returns the route of a shard, or throws {@link InvalidRequestException} if there is no such shard. */
+    public final ShardRoute route(int shardId) {
+        for (ShardRoute route : openTable().shards()) {
+            if (route.id() == shardId) {
+                return route;
+            }
+        }
+        throw new InvalidRequestException(
+                InvalidRequestException.Reason.INVALID_ARGUMENT, "shard = " + shardId + ": there is no such shard");
+    }
+
+    /** Returns the exception for an invalid argument. */
+    public static InvalidRequestException invalid(String message) {
+        return new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, message);
+    }
+
+    /** Returns the time on the monotonic clock at which a timeout that starts now expires. */
+    public static long deadline(Duration timeout) {
+        return System.nanoTime() + Timeouts.nanos(timeout);
+    }
+}

@@ -1,0 +1,294 @@
+package io.elastickv.embedded.internal.node;
+
+import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.deadline;
+import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.invalid;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterEvents;
+import io.elastickv.api.ClusterListener;
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.LostMajority;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.Readiness;
+import io.elastickv.api.ReplicaInfo;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.node.control.ReadinessCheck;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements the parts of {@link ClusterView} that do not depend on the replication engine. Thread-safe. */
+public abstract class AbstractClusterView implements ClusterView {
+
+    private static final int MAX_ATTRIBUTE_LENGTH = 256;
+    private static final int MAX_ATTRIBUTES = 64;
+
+    private final NodeConfig config;
+    private final Router router;
+    private final Map<Integer, ? extends LocalShard> hosts;
+    private final ControlClient control;
+    private final ReadinessCheck readiness;
+    private final EventDispatcher events;
+    private final Map<String, String> attributes;
+    private final Supplier<@Nullable String> failure;
+
+    /**
+     * Creates the view.
+     *
+     * @param hosts a live view of this node's replicas by group ID
+     * @param attributes the thread-safe map in which {@link #setAttribute} stores this node's attributes
+     * @param failure supplies the reason why the node has stopped serving, or null if it has not failed
+     */
+    protected AbstractClusterView(
+            NodeConfig config,
+            Router router,
+            Map<Integer, ? extends LocalShard> hosts,
+            ControlClient control,
+            ReadinessCheck readiness,
+            EventDispatcher events,
+            Map<String, String> attributes,
+            Supplier<@Nullable String> failure) {
+        this.config = config;
+        this.router = router;
+        this.hosts = hosts;
+        this.control = control;
+        this.readiness = readiness;
+        this.events = events;
+        this.attributes = attributes;
+        this.failure = failure;
+    }
+
+    /** Returns the object that makes administrative changes. */
+    protected abstract AbstractClusterAdmin admin();
+
+    /** Schedules sending this node's attributes to its peers. */
+    protected abstract void attributesChanged();
+
+    /** Returns a description of this node's isolation, or null if the node is not cut off from its cluster. */
+    protected abstract @Nullable String isolation();
+
+    /**
+     * Returns the reason why every request through this node fails, or null if there is no such outage. Requests can
+     * fail even if this node's replicas have all their data, for example if the node is cut off from the cluster.
+     */
+    private @Nullable String outage() {
+        String reason = failure.get();
+        return reason != null ? "node " + config.name() + " has stopped serving: " + reason : isolation();
+    }
+
+    @Override
+    public String localNode() {
+        return config.name();
+    }
+
+    @Override
+    public List<ShardInfo> shards() {
+        RouteTable table = router.table();
+        if (table == null) {
+            return List.of();
+        }
+        List<ShardInfo> shards = new ArrayList<>();
+        for (ShardRoute route : table.shards()) {
+            shards.add(info(table, route));
+        }
+        return List.copyOf(shards);
+    }
+
+    @Override
+    public ShardInfo shardOfSlot(int slot) {
+        if (slot < 0 || slot >= KeySlot.COUNT) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    "slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
+        }
+        RouteTable table = admin().openTable();
+        return info(table, table.ofSlot(slot));
+    }
+
+    private ShardInfo info(RouteTable table, ShardRoute route) {
+        String leader = route.leader();
+        ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
+        LocalShard host = hosts.get(route.id());
+        if (host != null && host.group().status().failed()) {
+            state = ShardInfo.State.FAILED;
+        }
+        return new ShardInfo(
+                route.id(),
+                table.slotsOf(route),
+                route.epoch(),
+                route.replicas(),
+                Optional.ofNullable(leader),
+                route.term(),
+                state);
+    }
+
+    @Deprecated
+    @Override
+    public List<ReplicaInfo> replication(int shardId, Duration timeout) {
+        ShardRoute route = admin().route(shardId);
+        long deadlineNanos = deadline(timeout);
+        String problem = "no leader is known";
+        while (System.nanoTime() - deadlineNanos < 0) {
+            String leader = route.leader();
+            if (leader != null) {
+                List<ReplicaInfo> answer = control.replication(leader, shardId, deadlineNanos);
+                if (answer != null) {
+                    return answer;
+                }
+                problem = "node " + leader + " did not answer as the shard's leader";
+            }
+            if (!Waiting.pause(10)) {
+                break;
+            }
+        }
+        throw new UnavailableException("shard " + shardId + ": " + problem + " within " + timeout);
+    }
+
+    @Override
+    public Readiness readiness(String node, Duration timeout) {
+        List<String> names = nodes().stream().map(NodeInfo::name).toList();
+        if (!names.contains(node)) {
+            throw invalid("node = " + node + ": there is no such node; the known nodes are " + names);
+        }
+        boolean isSelf = node.equals(config.name());
+        Readiness found = readiness.of(node, isSelf && config.storageless(), timeout);
+        String outage = isSelf ? outage() : null;
+        return outage == null ? found : new Readiness(node, List.of(outage), found.needed());
+    }
+
+    @Override
+    public void setAttribute(String name, String value) {
+        checkAttribute("attribute name", name);
+        checkAttribute("attribute value", value);
+        if (!attributes.containsKey(name) && attributes.size() >= MAX_ATTRIBUTES) {
+            throw invalid("attribute " + name + ": a node has at most " + MAX_ATTRIBUTES + " attributes");
+        }
+        attributes.put(name, value);
+        attributesChanged();
+    }
+
+    private static void checkAttribute(String field, @Nullable String text) {
+        if (text == null || text.length() > MAX_ATTRIBUTE_LENGTH) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    text == null
+                            ? field + " must not be null"
+                            : field + " has " + text.length() + " characters: must have at most "
+                                    + MAX_ATTRIBUTE_LENGTH);
+        }
+    }
+
+    @Override
+    public ClusterListener.Registration subscribe(ClusterListener listener) {
+        // Wrap the listener in a new object for each subscription. If the same listener is subscribed twice, closing
+        // one subscription twice then cannot remove the other.
+        ClusterListener subscription = event -> listener.onEvent(event);
+        add(subscription);
+        return () -> events.remove(subscription);
+    }
+
+    private void add(ClusterListener listener) {
+        events.add(listener);
+        String reason = failure.get();
+        if (reason != null) {
+            // The node has already failed. Send the failure event to the new listener, which would otherwise never
+            // receive it.
+            events.fireTo(listener, new ClusterEvent.NodeFailed(reason));
+        }
+    }
+
+    @Deprecated
+    @Override
+    public void addListener(ClusterEvents listener) {
+        add(new ClusterEventsAdapter(listener));
+    }
+
+    @Deprecated
+    @Override
+    public void removeListener(ClusterEvents listener) {
+        events.remove(new ClusterEventsAdapter(listener));
+    }
+
+    @Deprecated
+    @Override
+    public void transferLeadership(int shardId, String node, Duration timeout) {
+        admin().transferLeadership(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void addReplica(int shardId, String node, Duration timeout) {
+        admin().addReplica(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void removeReplica(int shardId, String node, Duration timeout) {
+        admin().removeReplica(shardId, node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void setAutomation(Automation automation, Duration timeout) {
+        admin().setAutomation(automation, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void setReplicationFactor(int replicas, Duration timeout) {
+        admin().setReplicationFactor(replicas, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void drainNode(String node, Duration timeout) {
+        admin().drainNode(node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void cancelDrain(String node, Duration timeout) {
+        admin().cancelDrain(node, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public int splitShard(int shardId, int firstSlot, Duration timeout) {
+        return admin().splitShard(shardId, firstSlot, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void mergeShards(int leftShardId, Duration timeout) {
+        admin().mergeShards(leftShardId, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public void moveReplica(int shardId, String from, String to, Duration timeout) {
+        admin().moveReplica(shardId, from, to, timeout);
+    }
+
+    @Deprecated
+    @Override
+    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
+        return admin().goOnWithout(lostNodes, timeout);
+    }
+}
