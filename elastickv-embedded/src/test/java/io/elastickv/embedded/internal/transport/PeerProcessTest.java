@@ -8,16 +8,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests how a node detects peer processes that are killed or paused. */
-@Timeout(90)
+@Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A failure may block in a socket write.
 @Tag("process")
 class PeerProcessTest {
     private static final int ECHO = 1;
@@ -30,10 +28,10 @@ class PeerProcessTest {
         return await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofSeconds(20));
     }
 
-    @BeforeEach
-    void start() throws Exception {
+    private void start(Duration unreachableAfter) throws Exception {
         addresses = TestNode.addresses(3);
         node = TestNode.started(TestNode.config("a", addresses.get(0), addresses)
+                .timeouts(TestNode.unreachableAfter(unreachableAfter))
                 .maxOutboxBytesPerPeer(34 << 20)
                 .build());
         b = PeerProcess.start("b", addresses.get(1), addresses);
@@ -49,87 +47,79 @@ class PeerProcessTest {
         c.close();
     }
 
-    private static long millisSince(long start) {
-        return (System.nanoTime() - start) / 1_000_000;
-    }
-
+    /** The operating system refuses connections to a killed process, so the node need not wait for a timeout. */
     @Test
     void aKilledProcessIsNoticedAtOnceAndItsRestartToo() throws Exception {
-        long start = System.nanoTime();
+        start(TestNode.NEVER);
         b.process.destroyForcibly();
-        quickly().until(() -> !node.channel.isConnected("b"));
-        long unreachable = millisSince(start);
+        quickly().until(() -> node.reachability.contains("-b"));
+        assertThat(node.channel.isConnected("b")).isFalse();
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
-        long view = millisSince(start);
-        System.out.printf("SIGKILL: unreachable after %d ms, out of the view after %d ms%n", unreachable, view);
-        assertThat(unreachable).isLessThan(900); // sooner than the failure detector's timeout
-        assertThat(node.reachability).contains("-b").doesNotContain("-c");
-        start = System.nanoTime();
+        assertThat(node.reachability).doesNotContain("-c");
         b = PeerProcess.start("b", addresses.get(1), addresses);
         quickly().until(() -> node.channel.isConnected("b"));
         quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
-        System.out.printf("restart: in the view after %d ms (with the JVM's start)%n", millisSince(start));
         assertThat(node.call("b", ECHO, new byte[] {3})).isEqualTo(new byte[] {3});
     }
 
+    /** The failure detector never closes the connections here, so a call that waited for the peer would not return. */
     @Test
-    void aPausedProcessDoesNotDelayOtherPeers() throws Exception {
-        long start = System.nanoTime();
+    void aPausedProcessBlocksNeitherSendersNorOtherPeersNorClosing() throws Exception {
+        start(TestNode.NEVER);
         Signals.pause(b.process);
-        CompletableFuture<byte[]> waiting = node.callAsync("b", ECHO, new byte[10], TimeUnit.SECONDS.toNanos(30));
-        // Send more than the sockets and the outbox can hold. The excess must be dropped without blocking the sender.
-        long slowest = 0;
-        byte[] payload = new byte[20_000];
-        for (int i = 0; i < 4_000; i++) {
-            long before = System.nanoTime();
-            node.channel.sendGroup("b", 1, EncodedMessage.of(payload));
-            node.channel.flush();
-            slowest = Math.max(slowest, System.nanoTime() - before);
-        }
+        overfillOutboxOfB();
         assertThat(node.channel.stats().messagesDropped()).isPositive();
         assertThat(node.channel.outboxBytes("b")).isLessThanOrEqualTo(35 << 20);
-        assertThat(TimeUnit.NANOSECONDS.toMillis(slowest)).isLessThan(500);
-        long slowestCall = 0;
         for (int i = 0; i < 200; i++) {
-            long before = System.nanoTime();
             assertThat(node.call("c", ECHO, new byte[] {1})).hasSize(1);
-            slowestCall = Math.max(slowestCall, System.nanoTime() - before);
         }
-        quickly().until(() -> !node.channel.isConnected("b"));
-        long unreachable = millisSince(start);
-        assertThat(waiting).failsWithin(Duration.ofSeconds(5));
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
-        System.out.printf(
-                "SIGSTOP: unreachable after %d ms, out of the view after %d ms; slowest send to it %d"
-                        + " ms, slowest call to"
-                        + " another %d ms%n",
-                unreachable, millisSince(start), slowest / 1_000_000, slowestCall / 1_000_000);
-        assertThat(node.reachability).doesNotContain("-c");
-        // Wait long enough for the connection to the silent peer to be replaced.
-        await().pollDelay(Duration.ofSeconds(4)).until(() -> true);
-        assertThat(node.call("c", ECHO, new byte[] {1})).hasSize(1);
-        start = System.nanoTime();
-        Signals.resume(b.process);
-        quickly().until(() -> node.channel.isConnected("b"));
-        System.out.printf("SIGCONT: reachable after %d ms%n", millisSince(start));
-        quickly()
-                .untilAsserted(() -> assertThat(node.callAsync("b", ECHO, new byte[] {5}, 1_000_000_000L)
-                                .get(5, TimeUnit.SECONDS))
-                        .isEqualTo(new byte[] {5}));
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
-        System.out.printf("SIGCONT: in the view after %d ms%n", millisSince(start));
-        assertThat(node.reachability).doesNotContain("-c");
+        assertThat(node.channel.isConnected("b")).isTrue();
+
+        assertThat(sendersToB()).isNotEmpty();
+        node.close();
+        quickly().untilAsserted(() -> assertThat(sendersToB()).isEmpty());
     }
 
     @Test
-    void aNodeClosesQuicklyThoughAPeerHasStoppedReading() throws Exception {
+    void aPausedProcessIsUnreachableUntilItResumes() throws Exception {
+        Duration timeout = Duration.ofSeconds(3);
+        start(timeout);
         Signals.pause(b.process);
-        for (int i = 0; i < 500; i++) {
-            node.channel.sendGroup("b", 1, EncodedMessage.of(new byte[20_000]));
+        CompletableFuture<byte[]> waiting = node.callAsync("b", ECHO, new byte[10], TestNode.NEVER.toNanos());
+        overfillOutboxOfB();
+        quickly().until(() -> !node.channel.isConnected("b"));
+        quickly().until(waiting::isCompletedExceptionally);
+        quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
+
+        // The connection to a silent peer is replaced after three timeouts. One of those has passed already.
+        await().during(timeout.multipliedBy(2))
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> node.call("c", ECHO, new byte[] {1}).length == 1);
+
+        Signals.resume(b.process);
+        quickly().until(() -> node.channel.isConnected("b"));
+        // The replacement of the connection may still be in progress, and a call over the old connection is lost.
+        quickly()
+                .ignoreExceptions()
+                .untilAsserted(
+                        () -> assertThat(node.call("b", ECHO, new byte[] {5})).isEqualTo(new byte[] {5}));
+        quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
+        assertThat(node.reachability).doesNotContain("-c");
+    }
+
+    /** Sends more than the sockets and the outbox can hold. */
+    private void overfillOutboxOfB() {
+        byte[] payload = new byte[20_000];
+        for (int i = 0; i < 4_000; i++) {
+            node.channel.sendGroup("b", 1, EncodedMessage.of(payload));
+            node.channel.flush();
         }
-        node.channel.flush();
-        long start = System.nanoTime();
-        node.close();
-        assertThat(millisSince(start)).isLessThan(4_000);
+    }
+
+    private List<String> sendersToB() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .map(Thread::getName)
+                .filter(name -> name.contains("send-" + b.address))
+                .toList();
     }
 }

@@ -4,6 +4,7 @@ import io.elastickv.embedded.FreePorts;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -14,6 +15,11 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A channel with a listener that records all events and messages. */
 final class TestNode implements ChannelListener, AutoCloseable {
+    /**
+     * A timeout that does not expire during a test. The test can then rule out the timeout as the cause of an event.
+     */
+    static final Duration NEVER = Duration.ofHours(1);
+
     private static final AtomicLong INCARNATIONS = new AtomicLong(System.currentTimeMillis());
 
     final ClusterChannel channel;
@@ -60,6 +66,22 @@ final class TestNode implements ChannelListener, AutoCloseable {
     static ChannelConfig.Builder config(String name, PeerAddress address, List<PeerAddress> seeds) {
         return ChannelConfig.builder("test", name, address, INCARNATIONS.incrementAndGet())
                 .seeds(seeds);
+    }
+
+    /** Returns the default timeouts, except that the failure detector tolerates silence for the given time. */
+    static ChannelConfig.Timeouts unreachableAfter(Duration silence) {
+        ChannelConfig.Timeouts usual = ChannelConfig.Timeouts.DEFAULT;
+        return new ChannelConfig.Timeouts(
+                usual.pingIntervalMillis(),
+                Math.toIntExact(silence.toMillis()),
+                usual.connectTimeoutMillis(),
+                usual.reconnectDelayMillis(),
+                usual.joinTimeoutMillis(),
+                usual.verifySuspectMillis(),
+                usual.mergeMinMillis(),
+                usual.mergeMaxMillis(),
+                usual.heartbeatMillis(),
+                usual.heartbeatTimeoutMillis());
     }
 
     /** Returns loopback addresses with free ports. */
