@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -76,6 +77,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Configures a test cluster. */
     public static final class Builder {
 
+        private TestEngine engine = TestEngine.underTest();
         private int nodes = 3;
         private int shards = 4;
         private StorageEngine storage = StorageEngine.HEAP;
@@ -88,6 +90,12 @@ public final class LocalCluster implements AutoCloseable {
         private boolean drivesPlacement;
 
         private Builder() {}
+
+        /** Sets the replication engine. The default is {@link TestEngine#underTest}. */
+        public Builder engine(TestEngine choice) {
+            this.engine = choice;
+            return this;
+        }
 
         /** Sets the number of members. The default is 3. */
         public Builder nodes(int count) {
@@ -229,8 +237,21 @@ public final class LocalCluster implements AutoCloseable {
         if (!settings.drivesPlacement) {
             builder.withoutPlacementDriver();
         }
+        settings.engine.configureMember(builder, memberNames());
         settings.customization.accept(i, builder);
         return builder;
+    }
+
+    /** Returns a builder for an additional node that does not vote. The caller closes the node. */
+    public Elastickv clientBuilder(String name) {
+        Elastickv builder = base(name).seeds(seeds());
+        Path unused = directory.resolve(name + "-" + UUID.randomUUID());
+        settings.engine.configureClient(builder, memberNames(), "127.0.0.1", unused);
+        return builder;
+    }
+
+    private List<String> memberNames() {
+        return IntStream.range(0, nodes.length).mapToObj(LocalCluster::nameOf).toList();
     }
 
     private Elastickv base(String name) {
@@ -296,9 +317,12 @@ public final class LocalCluster implements AutoCloseable {
         return Arrays.stream(nodes).filter(node -> node != null).toList();
     }
 
-    /** Starts an additional node without storage. The node is closed together with the cluster. */
+    /**
+     * Starts an additional node that does not vote. On the default engine, the node has no storage. The node is closed
+     * together with the cluster.
+     */
     public ElastickvNode startClient(String name) {
-        ElastickvNode client = base(name).storageless().seeds(seeds()).start();
+        ElastickvNode client = clientBuilder(name).start();
         synchronized (clients) {
             clients.add(client);
         }
@@ -442,9 +466,9 @@ public final class LocalCluster implements AutoCloseable {
         nodes[i] = null;
         network.kill(nameOf(i));
         for (int other = 0; other < nodes.length; other++) {
-            if (other != i) {
+            if (other != i && node instanceof EmbeddedNode embedded) {
                 // Otherwise, close() would wait for replies. The other nodes cannot observe this change.
-                ((EmbeddedNode) node).peerReachable(nameOf(other), false);
+                embedded.peerReachable(nameOf(other), false);
             }
         }
         Thread thread = new Thread(node::close, "crash-of-" + nameOf(i));

@@ -16,9 +16,9 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test cluster whose members run in separate processes, which can be killed and paused. A node without storage runs
- * in this process as the client. There are three members by default. They are numbered from 0 and named {@code p0},
- * {@code p1} and so on. This class is not thread-safe.
+ * A test cluster whose members run in separate processes, which can be killed and paused. A node that does not vote
+ * runs in this process as the client. The cluster uses the {@link TestEngine} under test. There are three members by
+ * default. They are numbered from 0 and named {@code p0}, {@code p1} and so on. This class is not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
 
@@ -68,12 +68,15 @@ final class ProcessCluster implements AutoCloseable {
         for (int i = 0; i < size; i++) {
             start(i);
         }
-        this.client = Elastickv.builder()
-                .name("client")
-                .address(machines.addressOfClient(), 0)
-                .storageless()
-                .seeds(seeds())
-                .start();
+        Elastickv builder = Elastickv.builder().name("client").seeds(seeds());
+        TestEngine.underTest()
+                .configureClient(builder, memberNames(), machines.addressOfClient(), directory.resolve("client"));
+        try {
+            this.client = builder.start();
+        } catch (RuntimeException e) {
+            killAll();
+            throw e;
+        }
         try {
             awaitServing();
             client.awaitReady(Duration.ofSeconds(30));
@@ -90,6 +93,12 @@ final class ProcessCluster implements AutoCloseable {
 
     static String nameOf(int i) {
         return "p" + i;
+    }
+
+    private List<String> memberNames() {
+        return IntStream.range(0, members.length)
+                .mapToObj(ProcessCluster::nameOf)
+                .toList();
     }
 
     static int numberOf(String name) {
@@ -146,6 +155,7 @@ final class ProcessCluster implements AutoCloseable {
         all.put("host", machines.addressOf(i));
         all.put("port", "" + port);
         all.put(way, String.join(",", seeds()));
+        all.put("members", String.join(",", memberNames()));
         all.put("directory", directoryOf(i).toString());
         return new ProcessMember(nameOf(i), machines.prefixOf(i), heap, all, history);
     }

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * {@code durability} and {@code leases}, and one of {@code seeds}, {@code join}, or {@code dns} with {@code founder}.
  * {@code checkpointBytes} makes checkpoints frequent and log files small. {@code crashes} enables the commands of
  * {@link ProcessCrashes}. {@code functions} registers the functions of the workloads of {@link ServicesChaosIT}.
+ * {@code members} names the founding members for the {@link TestEngine} under test.
  *
  * <p>The process prints {@code serving} when it has written and read a key of every shard. It reads these commands from
  * standard input:
@@ -131,6 +132,10 @@ public final class ProcessNode {
             builder.dns(settings.get("dns")).founder(settings.get("founder"));
         } else if (settings.containsKey("seeds")) {
             builder.seeds(settings.get("seeds").split(","));
+        }
+        if (settings.containsKey("members")) {
+            TestEngine.underTest()
+                    .configureMember(builder, List.of(settings.get("members").split(",")));
         }
         Optional.ofNullable(settings.get("secret")).ifPresent(builder::sharedSecret);
         Optional.ofNullable(settings.get("memoryLimit")).map(Long::valueOf).ifPresent(builder::memoryLimit);

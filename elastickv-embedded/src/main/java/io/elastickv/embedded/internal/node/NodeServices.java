@@ -50,7 +50,7 @@ public final class NodeServices {
 
     final NodeCoordination coordination;
     final Functions functions;
-    private final ServiceContext context;
+    final ServiceContext context;
     private final Coordinators coordinators;
     private final Store store;
     private final BackupService backups;

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -249,9 +251,18 @@ public final class NodeInspection {
         return names;
     }
 
+    /** Returns the open replicas of a node of any replication engine, by group ID. */
+    public static Map<Integer, ? extends LocalShard> shards(ElastickvNode node) {
+        return contextOf(node).shards();
+    }
+
+    private static ServiceContext contextOf(ElastickvNode node) {
+        return ((AbstractNode) node).services().context;
+    }
+
     /** Sends a command that the public API never sends on its own. */
     public static CommandResult send(ElastickvNode node, Command.OnSlot command) {
-        return new Store(((EmbeddedNode) node).router(), new CallbackBatcher(Runnable::run), Duration.ofSeconds(20))
+        return new Store(contextOf(node).router(), new CallbackBatcher(Runnable::run), Duration.ofSeconds(20))
                 .write(command)
                 .join();
     }

@@ -1,0 +1,32 @@
+package io.elastickv.jgroupsraft;
+
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.FreePorts;
+import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.TestEngine;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Runs test clusters on jgroups-raft with the default stack. This class is registered as a service, so the tests that
+ * this module shares with {@code elastickv-embedded} use it too.
+ */
+public final class JGroupsTestEngine implements TestEngine {
+
+    /** Returns a builder for a cluster on jgroups-raft. All nodes of the cluster are founding members. */
+    public static LocalCluster.Builder cluster() {
+        return LocalCluster.builder().engine(new JGroupsTestEngine());
+    }
+
+    @Override
+    public void configureMember(Elastickv builder, List<String> members) {
+        builder.replication(JGroupsRaft.members(members.toArray(String[]::new)));
+    }
+
+    /** Configures a learner, which receives the log but does not vote. */
+    @Override
+    public void configureClient(Elastickv builder, List<String> members, String host, Path directory) {
+        configureMember(builder, members);
+        builder.address(host, FreePorts.choose()).dataDirectory(directory);
+    }
+}
