@@ -8,17 +8,17 @@ import org.slf4j.LoggerFactory;
  * Invokes callbacks and logs any exception that they throw, so that a failing callback affects neither the replica nor
  * the other callbacks.
  */
-final class Answers {
+public final class Answers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
 
     private final int groupId;
 
-    Answers(int groupId) {
+    public Answers(int groupId) {
         this.groupId = groupId;
     }
 
-    void deliver(Runnable answer) {
+    public void deliver(Runnable answer) {
         try {
             answer.run();
         } catch (RuntimeException | Error e) {
@@ -26,7 +26,7 @@ final class Answers {
         }
     }
 
-    void callbackFailed(Throwable e) {
+    public void callbackFailed(Throwable e) {
         LOG.error("{}: a callback threw an exception", GroupName.of(groupId), e);
     }
 }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * one snapshot is fetched at a time. A fetched snapshot is installed only while no checkpoint is being written. This
  * class is used only on the group's event loop.
  */
-final class GroupCheckpoints {
+public final class GroupCheckpoints {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCheckpoints.class);
     private static final long FIRST_RETRY_NANOS = 100_000_000L;
@@ -50,7 +50,7 @@ final class GroupCheckpoints {
      *
      * @param onChange called on the event loop when the group has new work to process
      */
-    GroupCheckpoints(
+    public GroupCheckpoints(
             int groupId,
             EventLoop loop,
             GroupSnapshots snapshots,
@@ -67,15 +67,15 @@ final class GroupCheckpoints {
         this.onChange = onChange;
     }
 
-    List<Snapshot> kept() {
+    public List<Snapshot> kept() {
         return kept;
     }
 
-    long bytesSinceNewest() {
+    public long bytesSinceNewest() {
         return bytesSinceNewest;
     }
 
-    void applied(long bytes) {
+    public void applied(long bytes) {
         bytesSinceNewest += bytes;
     }
 
@@ -85,7 +85,8 @@ final class GroupCheckpoints {
      * Creates a copy-on-write view of the current state, and writes the view as a checkpoint on the {@code background}
      * executor.
      */
-    void save(long index, long term, Configuration configuration, Executor background, CheckpointCallback callback) {
+    public void save(
+            long index, long term, Configuration configuration, Executor background, CheckpointCallback callback) {
         if (writing != null || incoming != null) {
             answers.deliver(() -> callback.failed(new IllegalStateException(
                     GroupName.of(groupId) + ": a checkpoint is being written or installed already")));
@@ -142,7 +143,7 @@ final class GroupCheckpoints {
     // ---- discarding older checkpoints
 
     /** Verifies the newest checkpoint on the {@code background} executor, and then deletes the older checkpoints. */
-    void keepOnlyNewest(Executor background, CheckpointCallback callback) {
+    public void keepOnlyNewest(Executor background, CheckpointCallback callback) {
         try {
             Snapshot newest = kept.get(0);
             background.execute(() -> {
@@ -176,14 +177,14 @@ final class GroupCheckpoints {
     }
 
     /** Returns whether {@link #keepOnlyNewest} has found the checkpoint to be intact. May be called from any thread. */
-    boolean isVerified(Snapshot checkpoint) {
+    public boolean isVerified(Snapshot checkpoint) {
         return checkpoint.equals(verified);
     }
 
     // ---- fetching a snapshot
 
     /** Starts fetching the snapshot that the core has requested. */
-    void fetch(FetchSnapshot wanted) {
+    public void fetch(FetchSnapshot wanted) {
         if (incoming != null) {
             // A fetched snapshot is already waiting to be installed. If that snapshot is too old, the core requests
             // another.
@@ -236,7 +237,7 @@ final class GroupCheckpoints {
     }
 
     /** Schedules another fetch with exponential backoff, because the last fetch failed or its snapshot was unusable. */
-    void retryLater() {
+    public void retryLater() {
         long delay = Math.min(LONGEST_RETRY_NANOS, FIRST_RETRY_NANOS << Math.min(fetchFailures, 10));
         fetchFailures++;
         retryAtNanos = loop.nowNanos() + delay;
@@ -247,7 +248,7 @@ final class GroupCheckpoints {
      * reports the failed fetch to the {@code RaftCore}, because the core reacts to the report by requesting a snapshot
      * again.
      */
-    boolean retryDue(long nowNanos) {
+    public boolean retryDue(long nowNanos) {
         if (retryAtNanos == NEVER || nowNanos - retryAtNanos < 0) {
             return false;
         }
@@ -256,8 +257,7 @@ final class GroupCheckpoints {
     }
 
     /** Returns a fetched snapshot that can be installed, or null. The caller takes ownership of the snapshot. */
-    @Nullable
-    Incoming takeIncoming() {
+    public @Nullable Incoming takeIncoming() {
         if (writing != null) {
             return null; // The checkpoint in progress still refers to the current state.
         }
@@ -267,14 +267,14 @@ final class GroupCheckpoints {
     }
 
     /** Records that a fetched snapshot has replaced the state machine's state. */
-    void installed(Snapshot snapshot) {
+    public void installed(Snapshot snapshot) {
         fetchFailures = 0;
         bytesSinceNewest = 0;
         kept = List.of(snapshot);
     }
 
     /** Cancels any fetch and discards a pending snapshot. A checkpoint that is being written runs to completion. */
-    void close() {
+    public void close() {
         closed = true;
         Incoming waiting = incoming;
         incoming = null;

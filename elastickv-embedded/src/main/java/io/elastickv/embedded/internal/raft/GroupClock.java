@@ -13,7 +13,7 @@ package io.elastickv.embedded.internal.raft;
  * of the logical component. Only the group's event loop may use this class, except that {@link #aheadMillis()} is
  * thread-safe.
  */
-final class GroupClock {
+public final class GroupClock {
 
     /**
      * While this clock is ahead of the wall clock, it loses one millisecond in every {@code SLOWER} milliseconds, so
@@ -27,7 +27,7 @@ final class GroupClock {
     private volatile long aheadMillis;
 
     /** Advances this clock to {@code logMillis}, the largest timestamp in the log, if this clock is behind it. */
-    void observe(long logMillis, long wall, long nowNanos) {
+    public void observe(long logMillis, long wall, long nowNanos) {
         if (logMillis > millis(wall, nowNanos)) {
             seenMillis = logMillis;
             seenAtNanos = nowNanos;
@@ -35,7 +35,7 @@ final class GroupClock {
     }
 
     /** Returns the time in milliseconds since the epoch, given the wall-clock time {@code wall}. */
-    long millis(long wall, long nowNanos) {
+    public long millis(long wall, long nowNanos) {
         if (seenMillis == Long.MIN_VALUE) {
             return wall;
         }
@@ -51,7 +51,7 @@ final class GroupClock {
     }
 
     /** Returns the milliseconds by which this clock is ahead of the local wall clock. May be called from any thread. */
-    long aheadMillis() {
+    public long aheadMillis() {
         return aheadMillis;
     }
 }

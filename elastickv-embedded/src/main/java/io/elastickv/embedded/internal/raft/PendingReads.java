@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.raft;
 import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.raft.core.Effects.ReadFailed;
 import io.elastickv.embedded.internal.raft.core.Effects.ReadReady;
-import io.elastickv.embedded.internal.raft.core.RaftCore;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * index. They wait first for the read index and then until the state machine has applied that index. This class is used
  * only on the group's event loop.
  */
-final class PendingReads {
+public final class PendingReads {
 
     private record Asked(long askedAtNanos, List<ReadCallback> callbacks) {}
 
@@ -29,33 +29,36 @@ final class PendingReads {
     private long nextContext = 1;
     private long freshAsOfNanos = Long.MIN_VALUE;
 
-    PendingReads(Answers answers) {
+    public PendingReads(Answers answers) {
         this.answers = answers;
     }
 
-    void add(ReadCallback callback) {
+    public void add(ReadCallback callback) {
         waitingToAsk.add(callback);
     }
 
-    /** Requests one read index from the core for all reads that were added since the last call. */
-    void submit(RaftCore core, long nowNanos) {
+    /**
+     * Requests one read index for all reads that were added since the last call. {@code request} receives the context
+     * that identifies the answer.
+     */
+    public void submit(LongConsumer request, long nowNanos) {
         if (waitingToAsk.isEmpty()) {
             return;
         }
         long context = nextContext++;
         asked.put(context, new Asked(nowNanos, waitingToAsk));
         waitingToAsk = new ArrayList<>();
-        core.read(context);
+        request.accept(context);
     }
 
-    void ready(ReadReady ready) {
+    public void ready(ReadReady ready) {
         Asked reads = asked.remove(ready.context());
         if (reads != null) {
             waitingToApply.add(new Waiting(ready.index(), ready.leaderWallMillis(), reads));
         }
     }
 
-    void failed(ReadFailed readFailed, @Nullable String leaderHint) {
+    public void failed(ReadFailed readFailed, @Nullable String leaderHint) {
         Asked reads = asked.remove(readFailed.context());
         if (reads != null) {
             for (ReadCallback callback : reads.callbacks()) {
@@ -65,7 +68,7 @@ final class PendingReads {
     }
 
     /** Completes the reads whose read index is at most {@code appliedIndex}. */
-    void serve(long appliedIndex) {
+    public void serve(long appliedIndex) {
         Waiting head;
         while ((head = waitingToApply.peek()) != null && head.index <= appliedIndex) {
             waitingToApply.poll();
@@ -81,13 +84,13 @@ final class PendingReads {
         }
     }
 
-    /** Implements {@link ReplicaGroup#freshAsOfNanos()}. */
-    long freshAsOfNanos() {
+    /** Implements {@link Replica#freshAsOfNanos()}. */
+    public long freshAsOfNanos() {
         return freshAsOfNanos;
     }
 
     /** Fails all pending reads because the replica has stopped. */
-    void failAll() {
+    public void failAll() {
         List<ReadCallback> reads = new ArrayList<>(waitingToAsk);
         asked.values().forEach(one -> reads.addAll(one.callbacks()));
         waitingToApply.forEach(waiting -> reads.addAll(waiting.asked.callbacks()));

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A freeze normally ends with {@link #thaw}. It also ends when its time limit expires, when the leadership is lost,
  * or when the replica stops. A requester that crashes therefore cannot block the group.
  */
-final class ProposalFreeze {
+public final class ProposalFreeze {
 
     private @Nullable FreezeCallback callback;
     private long token;
@@ -18,7 +18,7 @@ final class ProposalFreeze {
     private boolean settled;
 
     /** Returns whether proposals must wait. Ends the freeze first if its time limit has expired. */
-    boolean holds(long nowNanos) {
+    public boolean holds(long nowNanos) {
         if (callback != null && nowNanos - deadlineNanos >= 0) {
             breakUp(settled ? "the freeze has timed out" : "the pending log entries were not applied in time");
         }
@@ -26,7 +26,7 @@ final class ProposalFreeze {
     }
 
     /** Starts a freeze, unless this replica is not the leader or another freeze is active. */
-    void begin(boolean leads, long nowNanos, long maxNanos, FreezeCallback listener) {
+    public void begin(boolean leads, long nowNanos, long maxNanos, FreezeCallback listener) {
         if (!leads) {
             listener.broken("the replica does not lead");
         } else if (holds(nowNanos)) {
@@ -43,7 +43,7 @@ final class ProposalFreeze {
      * Notifies the callback once the state machine has applied the whole log. Must be called after each batch of
      * applied entries.
      */
-    void settle(long nowNanos, long lastIndex, long appliedIndex, long term) {
+    public void settle(long nowNanos, long lastIndex, long appliedIndex, long term) {
         if (callback != null && !settled && appliedIndex == lastIndex && holds(nowNanos)) {
             settled = true;
             callback.frozen(token, lastIndex, term);
@@ -55,7 +55,7 @@ final class ProposalFreeze {
      *
      * @return whether the group was frozen without interruption until this call
      */
-    boolean thaw(long whichToken, long nowNanos) {
+    public boolean thaw(long whichToken, long nowNanos) {
         if (!holds(nowNanos) || whichToken != token) {
             return false;
         }
@@ -64,7 +64,7 @@ final class ProposalFreeze {
     }
 
     /** Aborts the active freeze, if any, and notifies its callback. */
-    void breakUp(String reason) {
+    public void breakUp(String reason) {
         FreezeCallback listener = callback;
         callback = null;
         if (listener != null) {

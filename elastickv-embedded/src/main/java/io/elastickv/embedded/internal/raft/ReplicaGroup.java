@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * votes nor acknowledges entries. If a checkpoint cannot be written or a snapshot cannot be fetched, the replica
  * continues with its current state.
  */
-public final class ReplicaGroup implements Replica, EventLoop.Ticker {
+public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaGroup.class);
 
@@ -61,6 +62,7 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
     private final Answers answers;
     private final ProposalQueue proposals;
     private final PendingReads reads;
+    private final LongConsumer requestReadIndex;
     private final Applying applying;
     private final GroupCheckpoints checkpoints;
     private final LeaderPreference preference;
@@ -113,6 +115,7 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
         this.answers = new Answers(groupId);
         this.proposals = new ProposalQueue(answers);
         this.reads = new PendingReads(answers);
+        this.requestReadIndex = core::read;
         this.checkpoints = new GroupCheckpoints(
                 groupId,
                 loop,
@@ -342,11 +345,7 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
         return core.role() == Role.LEADER && core.termAt(index) == core.term();
     }
 
-    /**
-     * Writes a checkpoint of the current state.
-     *
-     * @param background the executor that writes the checkpoint; its threads must be allowed to block
-     */
+    @Override
     public void checkpoint(Executor background, CheckpointCallback callback) {
         if (failed || closed) {
             callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the replica has failed or is closed"));
@@ -362,12 +361,7 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
         checkpoints.save(index, applying.term(), core.configurationAt(index), background, callback);
     }
 
-    /**
-     * Verifies the newest checkpoint and deletes the older checkpoints. The log can then be compacted up to the newest
-     * checkpoint.
-     *
-     * @param background the executor that reads the checkpoint; its threads must be allowed to block
-     */
+    @Override
     public void keepOnlyNewestCheckpoint(Executor background, CheckpointCallback callback) {
         if (failed || closed) {
             callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the replica has failed or is closed"));
@@ -376,21 +370,17 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
         checkpoints.keepOnlyNewest(background, callback);
     }
 
-    /** Returns whether {@link #keepOnlyNewestCheckpoint} has found the checkpoint to be intact. Thread-safe. */
+    @Override
     public boolean isVerified(Snapshot checkpoint) {
         return checkpoints.isVerified(checkpoint);
     }
 
-    /** Returns the component that stores the replica's checkpoints. Thread-safe. */
+    @Override
     public GroupSnapshots snapshots() {
         return snapshots;
     }
 
-    /**
-     * Compacts the log as far as the checkpoints allow.
-     *
-     * @param pressing whether the log must stop growing, even if lagging followers then need a snapshot
-     */
+    @Override
     public void compact(boolean pressing) {
         if (serves()) {
             compaction.compact(pressing);
@@ -471,7 +461,7 @@ public final class ReplicaGroup implements Replica, EventLoop.Ticker {
                 proposals.submit(core);
             }
             if (!gap.holdsReads(loop.nowNanos())) {
-                reads.submit(core, loop.nowNanos());
+                reads.submit(requestReadIndex, loop.nowNanos());
             }
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();

@@ -8,9 +8,9 @@ import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.SpaceReclaimer.Step;
 import io.elastickv.embedded.internal.raft.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
@@ -61,7 +61,7 @@ public final class Checkpointer {
     }
 
     private final NodeLog log;
-    private final Supplier<Collection<ReplicaGroup>> groups;
+    private final Supplier<? extends Collection<? extends CheckpointedReplica>> groups;
     private final CheckpointPolicy policy;
     private final DutyCycle pace;
     private final Executor background;
@@ -74,7 +74,7 @@ public final class Checkpointer {
 
     // Guarded by this.
     private final Map<Integer, Attempts> attempts = new HashMap<>();
-    private @Nullable ReplicaGroup running;
+    private @Nullable CheckpointedReplica running;
     /** Whether a caller is waiting for the checkpoint that is being written. */
     private volatile boolean awaited;
 
@@ -92,7 +92,7 @@ public final class Checkpointer {
      */
     public Checkpointer(
             NodeLog log,
-            Supplier<Collection<ReplicaGroup>> groups,
+            Supplier<? extends Collection<? extends CheckpointedReplica>> groups,
             CheckpointPolicy policy,
             DutyCycle pace,
             Executor background,
@@ -165,15 +165,15 @@ public final class Checkpointer {
         if (closed) {
             return;
         }
-        Map<Integer, ReplicaGroup> sorted = new TreeMap<>();
+        Map<Integer, CheckpointedReplica> sorted = new TreeMap<>();
         groups.get().forEach(group -> sorted.put(group.groupId(), group));
         reclaimer.update(sorted, nanos.getAsLong());
         Set<Integer> pressing = logIsTooLarge(sorted.values()) ? log.groupsPinning() : Set.of();
-        for (ReplicaGroup group : sorted.values()) {
+        for (CheckpointedReplica group : sorted.values()) {
             compact(group, pressing.contains(group.groupId()));
         }
         pace.setPauses(pauses(sorted.values(), pressing));
-        ReplicaGroup next;
+        CheckpointedReplica next;
         Step step = Step.CHECKPOINT;
         synchronized (this) {
             if (running != null
@@ -198,9 +198,9 @@ public final class Checkpointer {
      * writing. The pauses are shorter the more urgently any group needs a checkpoint. The urgency is highest if a
      * caller is waiting for a checkpoint.
      */
-    private int pauses(Collection<ReplicaGroup> all, Set<Integer> pressing) {
+    private int pauses(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
-        for (ReplicaGroup group : all) {
+        for (CheckpointedReplica group : all) {
             int id = group.groupId();
             most = Math.max(
                     most, urgency(group.status(), id, pressing, requested.contains(id) && !unhurried.contains(id)));
@@ -212,13 +212,13 @@ public final class Checkpointer {
      * Returns whether the node's log is larger than the configured limit, and also larger than the total that the
      * groups normally write to it between their checkpoints.
      */
-    private boolean logIsTooLarge(Collection<ReplicaGroup> all) {
+    private boolean logIsTooLarge(Collection<CheckpointedReplica> all) {
         long size = log.sizeBytes();
         if (size <= policy.logLimitBytes()) {
             return false;
         }
         long needed = 0;
-        for (ReplicaGroup group : all) {
+        for (CheckpointedReplica group : all) {
             needed += (long) (policy.retained() * policy.stateRatio() * newestBytes(group.status()));
         }
         return size > needed;
@@ -228,7 +228,7 @@ public final class Checkpointer {
         return status.checkpoints().isEmpty() ? 0 : status.checkpoints().get(0).bytes();
     }
 
-    private void compact(ReplicaGroup group, boolean pressing) {
+    private void compact(CheckpointedReplica group, boolean pressing) {
         ReplicaStatus status = group.status();
         if (status.failed() || status.checkpoints().isEmpty()) {
             return;
@@ -240,11 +240,11 @@ public final class Checkpointer {
         }
     }
 
-    private @Nullable ReplicaGroup mostUrgent(Collection<ReplicaGroup> all, Set<Integer> pressing) {
+    private @Nullable CheckpointedReplica mostUrgent(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
         long now = nanos.getAsLong();
-        ReplicaGroup best = null;
+        CheckpointedReplica best = null;
         double bestUrgency = 1;
-        for (ReplicaGroup group : all) {
+        for (CheckpointedReplica group : all) {
             ReplicaStatus status = group.status();
             Attempts earlier = attempts.get(group.groupId());
             if ((earlier != null && now - earlier.notBeforeNanos < 0) || claimed.test(group.groupId())) {
@@ -279,14 +279,14 @@ public final class Checkpointer {
     }
 
     /** Returns what to do for the group that has been chosen. A checkpoint that is due precedes other steps. */
-    private Step step(ReplicaGroup group, Set<Integer> pressing) {
+    private Step step(CheckpointedReplica group, Set<Integer> pressing) {
         Step step = reclaimer.next(group);
         int id = group.groupId();
         boolean due = urgency(group.status(), id, pressing, requested.contains(id)) >= 1;
         return due && step != Step.INDEPENDENT_CHECKPOINT ? Step.CHECKPOINT : step;
     }
 
-    private void start(ReplicaGroup group, Step step) {
+    private void start(CheckpointedReplica group, Step step) {
         if (awaited) {
             pace.setPauses(0);
         }
@@ -321,7 +321,7 @@ public final class Checkpointer {
     }
 
     /** Proposes a command that has no effect. If the proposal fails, a later poll repeats it. */
-    private void appendEntry(ReplicaGroup group) {
+    private void appendEntry(CheckpointedReplica group) {
         group.propose(CommandCodec.encode(Envelope.of(new Command.AdvanceTime(0))), new ProposalCallback() {
             @Override
             public void applied(Object result) {
@@ -338,7 +338,7 @@ public final class Checkpointer {
         ended(group, null);
     }
 
-    private void ended(ReplicaGroup group, @Nullable Throwable cause) {
+    private void ended(CheckpointedReplica group, @Nullable Throwable cause) {
         long delayNanos = PAUSE_NANOS;
         int failures = 0;
         synchronized (this) {

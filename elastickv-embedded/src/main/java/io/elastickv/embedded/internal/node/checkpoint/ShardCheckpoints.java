@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -115,6 +116,14 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     @Override
     public Capture capture(long index, long term, Configuration configuration) {
+        return capture(index, term, configuration.encode());
+    }
+
+    /**
+     * Like {@link #capture(long, long, Configuration)}, for a replication engine that has its own encoding of the
+     * configuration.
+     */
+    public Capture capture(long index, long term, byte[] configuration) {
         if (!machine.unsafeChildren().isEmpty()) {
             // A shard that was split off from this one has no checkpoint yet. After a crash, it can be restored only by
             // replaying the split command in this shard's log. If this shard wrote a checkpoint now, the replay would
@@ -138,9 +147,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
         private final StateCapture held;
         private final long term;
-        private final Configuration configuration;
+        private final byte[] configuration;
 
-        OwnCapture(StateCapture held, long term, Configuration configuration) {
+        OwnCapture(StateCapture held, long term, byte[] configuration) {
             this.held = held;
             this.term = term;
             this.configuration = configuration;
@@ -153,7 +162,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             figures.begun();
             boolean done = false;
             try {
-                CheckpointManifest manifest = directory.write(held, term, configuration.encode(), pace.begin());
+                CheckpointManifest manifest = directory.write(held, term, configuration, pace.begin());
                 markSound();
                 directory.retain(retained);
                 done = true;
@@ -245,7 +254,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     private void deleteBefore(CheckpointManifest manifest) throws IOException {
-        if (Configuration.decode(manifest.configuration()).equals(Configuration.EMPTY)) {
+        if (Arrays.equals(manifest.configuration(), Configuration.EMPTY.encode())) {
             // If a checkpoint lists no members, the recovery takes the members from an older checkpoint.
             directory.retain(retained);
         } else {

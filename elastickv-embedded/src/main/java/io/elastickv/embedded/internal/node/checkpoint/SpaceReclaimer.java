@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
+import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -48,7 +48,7 @@ final class SpaceReclaimer {
     private static final int MINIMUM_SHRINKAGE_DIVISOR = 32;
 
     private static final class Replica {
-        final ReplicaGroup group;
+        final CheckpointedReplica group;
         final ShrinkDetector detector;
 
         /** The index of the newest checkpoint that has been seen. */
@@ -57,7 +57,7 @@ final class SpaceReclaimer {
         /** The target, or 0 if no space is being reclaimed. */
         long target;
 
-        Replica(ReplicaGroup group, long minimumShrinkageBytes) {
+        Replica(CheckpointedReplica group, long minimumShrinkageBytes) {
             this.group = group;
             detector = new ShrinkDetector(minimumShrinkageBytes);
         }
@@ -75,11 +75,11 @@ final class SpaceReclaimer {
     }
 
     /** Measures the replicas and the log, and starts or ends the reclaiming of space. */
-    void update(Map<Integer, ReplicaGroup> groups, long nowNanos) {
+    void update(Map<Integer, CheckpointedReplica> groups, long nowNanos) {
         replicas.entrySet().removeIf(known -> groups.get(known.getKey()) != known.getValue().group);
         long totalBytes = 0;
         boolean begun = false;
-        for (ReplicaGroup group : groups.values()) {
+        for (CheckpointedReplica group : groups.values()) {
             Replica replica = replicas.computeIfAbsent(
                     group.groupId(), id -> new Replica(group, policy.minimumBytes() / MINIMUM_SHRINKAGE_DIVISOR));
             if (group.status().failed()) {
@@ -122,7 +122,7 @@ final class SpaceReclaimer {
     }
 
     /** Returns whether the replica has applied entries in the files that the log is trying to free. */
-    private boolean pinsLog(ReplicaGroup group, ReplicaStatus status) {
+    private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
         // If the two first indexes differ, a compaction is being written, which may already free the files.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
@@ -164,7 +164,7 @@ final class SpaceReclaimer {
     }
 
     /** Returns the next step for a group that was passed to the latest {@link #update}. */
-    Step next(ReplicaGroup group) {
+    Step next(CheckpointedReplica group) {
         Replica replica = replicas.get(group.groupId());
         ReplicaStatus status = group.status();
         if (replica == null || replica.target == 0 || status.failed() || status.stateLost()) {
