@@ -320,10 +320,11 @@
             <optional>true</optional>
         </dependency>
         <!-- With "mvn test", other modules use the unshaded classes of elastickv-embedded, and therefore need
-             JGroups on the class path. -->
+             JGroups on the class path. This scope overrides that of a transitive dependency, so a module that needs
+             JGroups at run time must declare the dependency itself. -->
         <dependency>
             <groupId>org.jgroups</groupId>
-            <artifactId>jgroups-raft</artifactId>
+            <artifactId>jgroups</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>

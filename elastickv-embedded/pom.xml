@@ -23,15 +23,10 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-api</artifactId>
         </dependency>
-        <!-- These two dependencies are optional, because the jar contains relocated copies of them (ADR 0025). -->
+        <!-- This dependency is optional, because the jar contains a relocated copy of it (ADR 0025). -->
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups</artifactId>
-            <optional>true</optional>
-        </dependency>
-        <dependency>
-            <groupId>org.jgroups</groupId>
-            <artifactId>jgroups-raft</artifactId>
             <optional>true</optional>
         </dependency>
         <dependency>

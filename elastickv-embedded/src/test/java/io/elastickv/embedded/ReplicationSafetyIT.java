@@ -53,7 +53,11 @@ final class ReplicationSafetyIT {
         return Bytes.utf8("" + i);
     }
 
-    /** An isolated leader must not answer a read, and a read must not cause it to acknowledge an unreplicated write. */
+    /**
+     * An isolated leader must not answer a read, and a read must not cause it to acknowledge an unreplicated write. The
+     * unmodified jgroups-raft fails this scenario in {@code ReadFindingsTest} of elastickv-jgroups-raft, which shows
+     * that the scenario detects a faulty implementation.
+     */
     @Test
     void readsOnAnIsolatedLeaderNeitherAnswerNorAcknowledge() {
         for (int round = 0; round < 2; round++) {

@@ -218,9 +218,17 @@ final class ArchitectureTest {
         check(classes()
                 .that(in(TRANSPORT)
                         .and(DescribedPredicate.describe(
-                                "ShardRaft", type -> type.getSimpleName().equals("ShardRaft"))))
+                                "ChannelStack", type -> type.getSimpleName().equals("ChannelStack"))))
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.jgroups..")));
+    }
+
+    @Test
+    void noClassUsesJGroupsRaft() {
+        check(noClasses()
+                .should()
+                .dependOnClassesThat(
+                        JavaClass.Predicates.resideInAnyPackage("org.jgroups.raft..", "org.jgroups.protocols.raft..")));
     }
 
     @Test

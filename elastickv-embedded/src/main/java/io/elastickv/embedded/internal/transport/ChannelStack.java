@@ -25,7 +25,6 @@ import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
-import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.ExtendedUUID;
@@ -40,6 +39,9 @@ import org.jgroups.util.Util;
  * has died (docs/adr/0010).
  */
 final class ChannelStack {
+    /** The key of the node name in a JGroups address. Nodes of all releases exchange this key. */
+    static final byte[] NAME_KEY = Util.stringToBytes("raft-id");
+
     static final byte[] STORAGELESS_KEY = Util.stringToBytes("elastickv-storageless");
     private static final AtomicBoolean PRINT_FUNCTION_SET = new AtomicBoolean();
 
@@ -121,11 +123,11 @@ final class ChannelStack {
         channel.setName(config.nodeName());
         channel.setDiscardOwnMessages(false);
         if (PRINT_FUNCTION_SET.compareAndSet(false, true)) {
-            ExtendedUUID.setPrintFunction(RAFT.print_function);
+            ExtendedUUID.setPrintFunction(ViewTracker::print);
         }
         channel.addAddressGenerator(() -> {
             ExtendedUUID address = ExtendedUUID.randomUUID(config.nodeName());
-            address.put(RAFT.raft_id_key, Frames.nameBytes(config.nodeName()));
+            address.put(NAME_KEY, Frames.nameBytes(config.nodeName()));
             if (config.storageless()) {
                 address.put(STORAGELESS_KEY, new byte[] {1});
             }

@@ -48,10 +48,7 @@ public final class RaftDiagnostics implements AutoCloseable {
      * @param status returns the replica's status; may be called on any thread and must not block
      */
     public synchronized AutoCloseable show(String group, Supplier<RaftStatus> status) {
-        RaftMBean bean = new RaftMBean(() -> {
-            RaftStatus now = status.get();
-            return new ShardRaft(node, now, addressOf(now.leader()));
-        });
+        RaftMBean bean = new RaftMBean(node, status, this::isInView);
         try {
             if (!closed) {
                 // Include the address, because one JVM may run nodes with the same name in different clusters.
@@ -78,14 +75,11 @@ public final class RaftDiagnostics implements AutoCloseable {
         }
     }
 
-    private @Nullable Address addressOf(@Nullable String name) {
+    private boolean isInView(String name) {
         JChannel main = channel.jgroups();
         View view = main == null ? null : main.getView();
         List<Address> members = view == null ? List.of() : view.getMembers();
-        return members.stream()
-                .filter(member -> ViewTracker.nameOf(member).equals(name))
-                .findFirst()
-                .orElse(null);
+        return members.stream().anyMatch(member -> ViewTracker.nameOf(member).equals(name));
     }
 
     /**

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.transport;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.management.Attribute;
 import javax.management.AttributeList;
@@ -10,13 +11,11 @@ import javax.management.DynamicMBean;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanInfo;
 import javax.management.ReflectionException;
-import org.jgroups.jmx.ResourceDMBean;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only MBean that exposes those attributes of a {@link ShardRaft} that are meaningful in Elastickv.
- * {@code ShardRaft} also inherits settings and operations from the jgroups-raft library, which the MBean does not
- * offer. Changing those settings or calling those operations would have no effect, because {@code ShardRaft} takes no
- * part in consensus. Thread-safe.
+ * A read-only MBean that shows the status of a replica. The attributes have the same names as those of jgroups-raft's
+ * {@code RAFT} protocol, so that existing dashboards can read them (ADR 0011). Thread-safe.
  */
 final class RaftMBean implements DynamicMBean {
 
@@ -34,10 +33,15 @@ final class RaftMBean implements DynamicMBean {
     static final List<String> NAMES =
             Arrays.stream(ATTRIBUTES).map(MBeanAttributeInfo::getName).toList();
 
-    private final Supplier<ShardRaft> current;
+    private final String node;
+    private final Supplier<RaftStatus> current;
+    private final Predicate<String> inView;
 
-    RaftMBean(Supplier<ShardRaft> current) {
+    /** @param inView tests whether a node is in the JGroups view; a leader outside the view is shown as unknown */
+    RaftMBean(String node, Supplier<RaftStatus> current, Predicate<String> inView) {
+        this.node = node;
         this.current = current;
+        this.inView = inView;
     }
 
     private static MBeanAttributeInfo attribute(String name, Class<?> type, String description) {
@@ -46,21 +50,33 @@ final class RaftMBean implements DynamicMBean {
 
     @Override
     public MBeanInfo getMBeanInfo() {
-        return new MBeanInfo(ShardRaft.class.getName(), "A replica of a Raft group", ATTRIBUTES, null, null, null);
+        return new MBeanInfo(RaftMBean.class.getName(), "A replica of a Raft group", ATTRIBUTES, null, null, null);
     }
 
     @Override
     public AttributeList getAttributes(String[] names) {
-        ResourceDMBean raft = new ResourceDMBean(current.get());
+        RaftStatus status = current.get();
         AttributeList found = new AttributeList();
         for (String name : names) {
             if (NAMES.contains(name)) {
-                // Convert objects to strings, because a remote console does not have the JGroups classes.
-                Object value = raft.getAttribute(name);
-                found.add(new Attribute(name, value == null || value instanceof Number ? value : value.toString()));
+                found.add(new Attribute(name, valueOf(name, status)));
             }
         }
         return found;
+    }
+
+    private @Nullable Object valueOf(String attribute, RaftStatus status) {
+        return switch (attribute) {
+            case "raft_id" -> node;
+            case "role" -> status.leads() ? "Leader" : status.members().contains(node) ? "Follower" : "Learner";
+            case "leader" -> status.leader() != null && inView.test(status.leader()) ? status.leader() : null;
+            case "current_term" -> status.term();
+            case "commit_index" -> status.commitIndex();
+            case "last_appended" -> status.lastAppended();
+            case "members" -> status.members().toString();
+            case "majority" -> status.members().size() / 2 + 1;
+            default -> throw new IllegalArgumentException("unknown attribute " + attribute);
+        };
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.util.Set;
 import org.jgroups.Address;
 import org.jgroups.Receiver;
 import org.jgroups.View;
-import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
@@ -117,12 +116,12 @@ final class ViewTracker implements Receiver {
 
     /** Returns the node name that is stored in a JGroups address. */
     static String nameOf(Address address) {
-        if (address instanceof ExtendedUUID uuid) {
-            byte[] name = uuid.get(RAFT.raft_id_key);
-            if (name != null) {
-                return new String(name, StandardCharsets.UTF_8);
-            }
-        }
-        return String.valueOf(address);
+        return address instanceof ExtendedUUID uuid ? print(uuid) : String.valueOf(address);
+    }
+
+    /** Returns the node name in an address, or the logical name or UUID of an address without a node name. */
+    static String print(ExtendedUUID address) {
+        byte[] name = address.get(ChannelStack.NAME_KEY);
+        return name == null ? address.print() : new String(name, StandardCharsets.UTF_8);
     }
 }
