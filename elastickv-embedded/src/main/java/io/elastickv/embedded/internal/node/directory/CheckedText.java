@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
@@ -24,7 +26,7 @@ public final class CheckedText {
     private CheckedText() {}
 
     /** Returns {@code body} with its checksum line appended. The body must end with a line break. */
-    static String seal(String body) {
+    public static String seal(String body) {
         return body + CHECKSUM + crc(body) + "\n";
     }
 
@@ -72,6 +74,23 @@ public final class CheckedText {
                 + "' and a checksum that matches; the file was written by another version of the library,"
                 + " or is damaged: "
                 + remedy);
+    }
+
+    /** Returns the values of the {@code field=value} lines by field. */
+    public static Map<String, String> fields(List<String> lines) {
+        Map<String, String> fields = new HashMap<>();
+        for (String line : lines) {
+            int equals = line.indexOf('=');
+            if (equals > 0) {
+                fields.put(line.substring(0, equals), line.substring(equals + 1));
+            }
+        }
+        return fields;
+    }
+
+    /** Returns whether the file's header names the given kind. The rest of the file is not checked. */
+    static boolean hasKind(Path file, String kind) throws IOException {
+        return new String(readAll(NodeFiles.system(), file), ISO_8859_1).startsWith(kind + " ");
     }
 
     private static byte[] readAll(NodeFiles files, Path file) throws IOException {

@@ -2,29 +2,21 @@ package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.DirectoryLock;
-import io.elastickv.embedded.internal.files.DirectoryLostException;
-import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.files.WaitingFiles;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's data directory, locked against any second node in this or another process. The directory contains:
+ * The data directory of a node of the built-in engine, locked against any second node in this or another process. The
+ * directory contains:
  *
  * <ul>
  *   <li>{@code node}, with the node's identity
@@ -38,13 +30,10 @@ import org.slf4j.LoggerFactory;
  * must agree on the IDs of the node and the cluster. Thread-safe, except that two threads must not write the same file
  * concurrently.
  */
-public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
+public final class NodeDirectory extends DataDirectory implements ReplicaRecords {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
-    private static final String IDENTITY = "node";
     private static final String LAYOUT = "layout";
-    private static final String WAL = "wal";
-    private static final String CHECKPOINTS = "checkpoints";
     /**
      * The file that names a cluster that the node has left. It exists until that cluster's data has been moved aside.
      */
@@ -54,33 +43,18 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     /** The name prefix of the subdirectories that hold the data of clusters that the node has left. */
     private static final String LEFT = "left-";
 
-    private static final String KIND = "elastickv-node";
     private static final int VERSION = 2;
-    private static final String WRITABLE = "it must be a directory that this process can write to";
-    private static final String START_EMPTY = "restore the directory from a backup, or give the node an"
-            + " empty directory so that it rejoins as a new member";
-    private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
-    private static final Pattern INCARNATION = Pattern.compile("[0-9]{1,18}");
 
     private final Path directory;
     private final String name;
-    private final DirectoryLock lock;
-    private final WaitingFiles files;
-    private final WaitingFiles logFiles;
-    private final String nodeId;
-    private final long incarnation;
     private int savedVersion;
     private int replicasFormat = HeldReplicas.VERSION;
     private @Nullable HeldReplicas lastSaved;
 
-    private NodeDirectory(Path directory, String name, DirectoryLock lock, Identity identity, int version) {
+    private NodeDirectory(Path directory, String name, DirectoryLock lock, int version) throws IOException {
+        super(directory, name, lock, Engine.BUILT_IN, VERSION, List.of(WAL, LAYOUT, HeldReplicas.FILE));
         this.directory = directory;
         this.name = name;
-        this.lock = lock;
-        this.files = new WaitingFiles(lock.guard(NodeFiles.system()), name);
-        this.logFiles = new WaitingFiles(lock.guard(NodeFiles.system()), name);
-        this.nodeId = identity.nodeId;
-        this.incarnation = identity.incarnation;
         this.savedVersion = version;
     }
 
@@ -91,34 +65,12 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
      *     message says what to do
      */
     public static NodeDirectory open(Path directory, String nodeName) {
-        DirectoryLock lock = null;
-        try {
-            NodeFiles.system().createDirectories(directory);
-            lock = DirectoryLock.tryLock(directory);
-            if (lock == null) {
-                throw new IllegalStateException("dataDirectory = " + directory
-                        + ": in use by another node; stop that one or give this node a directory of its own");
-            }
+        return lock(directory, Engine.BUILT_IN, lock -> {
             moveLeftClusterAside(directory);
-            int version = VersionFile.check(directory);
-            Identity identity = loadIdentity(directory, nodeName);
-            lock.mark(directory.resolve(IDENTITY), identity.text);
+            NodeDirectory opened = new NodeDirectory(directory, nodeName, lock, readVersion(directory));
             checkLog(directory);
-            return new NodeDirectory(directory, nodeName, lock, identity, version);
-        } catch (IOException e) {
-            closeQuietly(lock);
-            throw new IllegalStateException(
-                    "dataDirectory = " + directory + ": cannot be used ("
-                            + (e instanceof AccessDeniedException ? "no permission" : e.toString())
-                            + "); "
-                            + (e instanceof AccessDeniedException
-                                    ? WRITABLE
-                                    : FileErrors.advice(e).orElse(WRITABLE)),
-                    e);
-        } catch (RuntimeException e) {
-            closeQuietly(lock);
-            throw e;
-        }
+            return opened;
+        });
     }
 
     /** Returns whether the directory's node has been part of a cluster. */
@@ -156,158 +108,14 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
      * replica could vote twice in one term.
      */
     private static void checkLog(Path directory) throws IOException {
-        if (!Files.exists(directory.resolve(HeldReplicas.FILE))) {
-            return;
-        }
         Path wal = directory.resolve(WAL);
-        boolean hasLog = false;
-        if (Files.isDirectory(wal)) {
-            try (Stream<Path> files = Files.list(wal)) {
-                hasLog = files.anyMatch(file -> file.toString().endsWith(".wal"));
-            }
-        }
-        if (!hasLog) {
+        if (Files.exists(directory.resolve(HeldReplicas.FILE)) && !hasLog(directory)) {
             throw new IllegalStateException("dataDirectory = " + directory
                     + ": holds replicas, but their write-ahead log in "
                     + wal + " is gone; restore the log, or give the node an empty directory"
                     + " so that it rejoins as a new"
                     + " member");
         }
-    }
-
-    private record Identity(String nodeId, long incarnation, String text) {}
-
-    private static Identity loadIdentity(Path directory, String nodeName) throws IOException {
-        Path file = directory.resolve(IDENTITY);
-        String nodeId;
-        long incarnation = 0;
-        if (Files.exists(file)) {
-            Map<String, String> fields = new HashMap<>();
-            for (String line : CheckedText.read(file, KIND, VERSION, START_EMPTY)) {
-                int equals = line.indexOf('=');
-                if (equals > 0) {
-                    fields.put(line.substring(0, equals), line.substring(equals + 1));
-                }
-            }
-            String name = fields.get("name");
-            String id = fields.get("nodeId");
-            String count = fields.get("incarnation");
-            if (name == null
-                    || id == null
-                    || !NODE_ID.matcher(id).matches()
-                    || count == null
-                    || !INCARNATION.matcher(count).matches()) {
-                throw new IllegalStateException(
-                        "file " + file + ": lacks a valid name, nodeId or incarnation; " + START_EMPTY);
-            }
-            if (!name.equals(nodeName)) {
-                throw new IllegalStateException("dataDirectory = " + directory + ": belongs to node " + name
-                        + ", this node is named " + nodeName + "; correct the name or the directory");
-            }
-            nodeId = id;
-            incarnation = Long.parseLong(count);
-        } else {
-            if (Files.exists(directory.resolve(WAL))
-                    || Files.exists(directory.resolve(LAYOUT))
-                    || Files.exists(directory.resolve(HeldReplicas.FILE))) {
-                throw new IllegalStateException(
-                        "dataDirectory = " + directory + ": the directory has data but no file '" + IDENTITY
-                                + "'; restore that file, or give the node an empty directory");
-            }
-            byte[] random = new byte[16];
-            new SecureRandom().nextBytes(random);
-            nodeId = HexFormat.of().formatHex(random);
-        }
-        incarnation = Math.max(incarnation + 1, System.currentTimeMillis());
-        String text = CheckedText.seal(KIND + " " + VERSION + "\nname=" + nodeName + "\nnodeId=" + nodeId
-                + "\nincarnation=" + incarnation + "\n");
-        CheckedText.replace(directory, IDENTITY, text);
-        return new Identity(nodeId, incarnation, text);
-    }
-
-    @Override
-    public Path path() {
-        return directory;
-    }
-
-    /** Returns the free disk space in bytes, or {@link Long#MAX_VALUE} if it cannot be determined. */
-    public long freeBytes() {
-        try {
-            return Files.getFileStore(directory).getUsableSpace();
-        } catch (IOException e) {
-            return Long.MAX_VALUE;
-        }
-    }
-
-    /** Returns file operations that work only while this node owns the directory; see {@link DirectoryLock}. */
-    public NodeFiles files() {
-        return files;
-    }
-
-    /**
-     * Returns file operations like those of {@link #files()}, for use by the write-ahead log only. The log has its own
-     * instance so that a stalled log write can be distinguished from a stalled checkpoint write.
-     */
-    NodeFiles logFiles() {
-        return logFiles;
-    }
-
-    /**
-     * Sets whether a file operation waits when the process has run out of file descriptors. Waiting is enabled only
-     * while the node runs, because starting or closing the node must not hang.
-     */
-    public void waitForDescriptors(boolean wait) {
-        files.setEnabled(wait);
-        logFiles.setEnabled(wait);
-    }
-
-    /** Sets the listener that is called when operations begin to wait for a descriptor. The listener must not block. */
-    public void onDescriptorShortage(Runnable listener) {
-        files.onShortage(listener);
-        logFiles.onShortage(listener);
-    }
-
-    /** Returns whether any operation in this directory is waiting for a free file descriptor. */
-    public boolean isWaitingForDescriptor() {
-        return files.isWaitingForDescriptor() || logFiles.isWaitingForDescriptor();
-    }
-
-    /**
-     * Renews the directory lock and checks that this node still owns the directory. Call this method periodically.
-     *
-     * @return the reason why ownership was lost, or null if no loss was detected
-     */
-    public @Nullable String renewLock() {
-        try {
-            lock.renew();
-            lock.check();
-            return null;
-        } catch (DirectoryLostException e) {
-            return e.getMessage();
-        } catch (IOException e) {
-            LOG.warn("dataDirectory = {}: could not renew the directory lock: {}", directory, e.toString());
-            return null;
-        }
-    }
-
-    @Override
-    public String nodeId() {
-        return nodeId;
-    }
-
-    /** Returns a number that increases every time the directory is opened. */
-    public long incarnation() {
-        return incarnation;
-    }
-
-    /** Returns the directory of the write-ahead log. */
-    public Path wal() {
-        return directory.resolve(WAL);
-    }
-
-    /** Returns the directory of the checkpoints of group {@code groupId}. */
-    public Path checkpoints(int groupId) {
-        return directory.resolve(CHECKPOINTS).resolve(Integer.toString(groupId));
     }
 
     /**
@@ -335,10 +143,10 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                                     + " join again, give the node an empty directory"
                             : ""));
         }
-        if (!layout.knows(name, nodeId)) {
+        if (!layout.knows(name, nodeId())) {
             throw new IllegalStateException(
                     "file " + file + ": lists only other directories for node " + name + ", not this directory "
-                            + nodeId + "; files of several directories have been mixed: " + START_EMPTY);
+                            + nodeId() + "; files of several directories have been mixed: " + START_EMPTY);
         }
         return layout;
     }
@@ -399,10 +207,10 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
         } catch (IOException | IllegalArgumentException e) {
             throw new IllegalStateException(unreadable(file, e, START_EMPTY), e);
         }
-        if (!replicas.nodeId().equals(nodeId) || !replicas.clusterId().equals(layout.clusterIdText())) {
+        if (!replicas.nodeId().equals(nodeId()) || !replicas.clusterId().equals(layout.clusterIdText())) {
             throw new IllegalStateException(
                     "file " + file + ": belongs to directory " + replicas.nodeId() + " in cluster "
-                            + replicas.clusterId() + ", but this is directory " + nodeId + " in cluster "
+                            + replicas.clusterId() + ", but this is directory " + nodeId() + " in cluster "
                             + layout.clusterIdText()
                             + "; files of several directories have been mixed: " + START_EMPTY);
         }
@@ -429,7 +237,7 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
     public synchronized void requireVersion(int version) {
         try {
             if (version > savedVersion) {
-                save(VersionFile.FILE, VersionFile.text(version));
+                saveVersion(version);
                 savedVersion = version;
             }
             // The first release must also reject this directory. That release ignores the version file, but it does
@@ -444,42 +252,6 @@ public final class NodeDirectory implements AutoCloseable, ReplicaRecords {
                             + " version; retrying at the next catalog change",
                     directory,
                     e);
-        }
-    }
-
-    /**
-     * Returns the message for a file that could not be read. The message ends with advice for the specific error if
-     * there is any, and otherwise with {@code adviceIfDamaged}.
-     */
-    private static String unreadable(Path file, Exception error, String adviceIfDamaged) {
-        return "file " + file + ": " + error.getMessage() + "; "
-                + FileErrors.advice(error).orElse(adviceIfDamaged);
-    }
-
-    private void save(String file, String text) {
-        try {
-            CheckedText.replace(files, directory, file, text);
-        } catch (IOException e) {
-            throw new UncheckedIOException("file " + directory.resolve(file) + ": cannot be written", e);
-        }
-    }
-
-    private static void closeQuietly(@Nullable DirectoryLock lock) {
-        if (lock != null) {
-            try {
-                lock.close();
-            } catch (IOException e) {
-                // The caller throws the original exception, which is more informative.
-            }
-        }
-    }
-
-    @Override
-    public void close() {
-        try {
-            lock.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException("dataDirectory = " + directory + ": cannot be unlocked", e);
         }
     }
 }

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(QuietLog.Silence.class)
-@interface QuietLog {
+public @interface QuietLog {
 
     /** Disables the package's logging before the tests, and restores it afterwards. */
     final class Silence implements BeforeAllCallback, AfterAllCallback {

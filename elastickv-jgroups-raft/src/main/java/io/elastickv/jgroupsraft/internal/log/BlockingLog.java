@@ -1,0 +1,86 @@
+package io.elastickv.jgroupsraft.internal.log;
+
+import io.elastickv.embedded.internal.raft.core.LogEntry;
+import io.elastickv.embedded.internal.raft.log.GroupLog;
+import io.elastickv.embedded.internal.raft.log.LogBatch;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Runs a write-ahead log without threads of its own. jgroups-raft waits for every write anyway, so a writer thread
+ * would only add two handoffs. The caller must ensure that one thread at a time calls the methods that do I/O.
+ */
+final class BlockingLog {
+
+    private final NodeLog log;
+    private volatile boolean closed;
+
+    BlockingLog(NodeLogOptions options) {
+        log = withoutInterrupt(() -> NodeLog.open(options.withStepping()));
+    }
+
+    /** Returns the underlying log, for its counters and for the state of its groups. */
+    NodeLog nodeLog() {
+        return log;
+    }
+
+    /** Writes and syncs the batch, or throws the failure that has stopped the log. */
+    void write(LogBatch batch) {
+        checkUsable();
+        log.submit(batch);
+        writeQueued();
+        checkUsable();
+    }
+
+    /** Writes the queued batches, which include the batch of {@link NodeLog#shrink}. Does not throw I/O errors. */
+    void writeQueued() {
+        while (withoutInterrupt(log::stepWrites)) {
+            // One step writes one frame.
+        }
+    }
+
+    List<LogEntry> read(GroupLog group, long from, long to, int maxEntries, long maxBytes) {
+        checkUsable();
+        return withoutInterrupt(() -> group.readNow(from, to, maxEntries, maxBytes));
+    }
+
+    boolean isUsable() {
+        return !closed && !log.isPoisoned();
+    }
+
+    /** Throws if the log has failed or is closed. May be called from any thread. */
+    void checkUsable() {
+        Throwable failure = log.failure();
+        if (failure instanceof RuntimeException unchecked) {
+            throw unchecked;
+        }
+        if (failure != null) {
+            throw new IllegalStateException("the Raft log has failed: " + failure + "; restart the node", failure);
+        }
+        if (closed) {
+            throw new IllegalStateException("the Raft log is closed");
+        }
+    }
+
+    void close() {
+        closed = true;
+        withoutInterrupt(() -> {
+            log.close();
+            return log;
+        });
+    }
+
+    /** Hides a pending interrupt from the action, because I/O on an interrupted thread closes the file. */
+    private static <T> T withoutInterrupt(Supplier<T> action) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            return action.get();
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}
