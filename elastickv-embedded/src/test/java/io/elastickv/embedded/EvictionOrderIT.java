@@ -51,6 +51,7 @@ class EvictionOrderIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs two shards")
     void oldKeysOnOneShardAreEvictedBeforeNewKeysOnAnother() {
         var map = map("two tags").withMaxSize(3_000);
         int oldShard = cluster.shardOf(map.storeKey("{old}"));

@@ -70,12 +70,8 @@ final class FunctionsIT extends ServicesFixture {
     @Test
     void functionsAndLatchesWorkOnTheOnlyThreadForCallbacks() {
         ExecutorService single = Executors.newSingleThreadExecutor();
-        try (ElastickvNode caller = Elastickv.builder()
-                .name("single")
-                .storageless()
-                .seeds(cluster.seeds())
-                .callbackExecutor(single)
-                .start()) {
+        try (ElastickvNode caller =
+                cluster.clientBuilder("single").callbackExecutor(single).start()) {
             caller.functions().register("echo", (entry, argument) -> argument);
             assertThat(single.submit(() -> caller.functions().call("echo", b("k"), b("x"))))
                     .succeedsWithin(PATIENCE)
@@ -149,10 +145,7 @@ final class FunctionsIT extends ServicesFixture {
 
     @Test
     void moreSlowCallsThanThereIsTimeForEndInTimeAndManyTakeEffect() {
-        try (ElastickvNode caller = Elastickv.builder()
-                .name("hasty")
-                .storageless()
-                .seeds(cluster.seeds())
+        try (ElastickvNode caller = cluster.clientBuilder("hasty")
                 .requestTimeout(Duration.ofSeconds(3))
                 .start()) {
             caller.functions().register("slow", (entry, argument) -> {

@@ -25,14 +25,14 @@ import java.util.Random;
  * @param checkpointBytes the log size that triggers a checkpoint, so that kills also interrupt checkpoints; 0 for the
  *     default
  */
-record KillAllRounds(
+public record KillAllRounds(
         int entries, int rounds, StorageEngine storage, String heap, long loadNanos, long checkpointBytes) {
 
     private static final int CHECKED_PER_ROUND = 5_000;
     private static final int PUTS_AT_A_TIME = 64;
 
     /** Runs the test and returns the number of acknowledged puts. */
-    int run(Path directory) {
+    public int run(Path directory) {
         long seed = System.nanoTime();
         Random random = new Random(seed);
         Map<String, String> settings = new HashMap<>(Map.of("storage", storage.name()));

@@ -33,6 +33,7 @@ final class LinearizabilityIT {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 0})
+    @BuiltInEngineOnly("needs leader leases")
     void soTheyAreWithReadsUnderLeases(long given) {
         check(
                 given == 0 ? System.nanoTime() : given,
@@ -42,7 +43,7 @@ final class LinearizabilityIT {
     private static void check(long seed, LocalCluster.Builder settings) {
         StorageEngine engine = (seed & 1) == 0 ? StorageEngine.OFF_HEAP : StorageEngine.HEAP;
         try (LocalCluster cluster = settings.shards(SHARDS).storage(engine).startAndAwaitReady()) {
-            Nemesis nemesis = new Nemesis(cluster, seed, SHARDS);
+            Nemesis nemesis = new Nemesis(cluster, seed, cluster.isElastic() ? SHARDS : 1);
             RegisterLoad load = new RegisterLoad(cluster::running, seed, 8, 12, Duration.ofMillis(1_500));
             List<Operation> history;
             try (load) {

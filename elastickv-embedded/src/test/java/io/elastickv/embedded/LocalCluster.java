@@ -402,6 +402,27 @@ public final class LocalCluster implements AutoCloseable {
                         leader -> members.contains(leader));
     }
 
+    // ---- shards
+
+    /** Returns whether the cluster's engine has several shards that it can split, merge and place. */
+    boolean isElastic() {
+        return settings.engine == TestEngine.BUILT_IN;
+    }
+
+    /**
+     * Splits the key's shard at the key's slot, and returns the action that merges the two shards again. If the engine
+     * has only one shard, both steps do nothing, so that the rest of the test still runs.
+     */
+    Runnable splitAt(Bytes key) {
+        if (!isElastic()) {
+            return () -> {};
+        }
+        int shard = shardOf(key);
+        Duration timeout = Duration.ofSeconds(30);
+        node(0).admin().splitShard(shard, KeySlot.of(key), timeout);
+        return () -> node(0).admin().mergeShards(shard, timeout);
+    }
+
     // ---- the network
 
     /**

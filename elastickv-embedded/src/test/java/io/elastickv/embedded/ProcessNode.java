@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code stop} stops the load and prints {@code stopped}.
  *   <li>{@code again} tries to start a second node on the same directory, which must be refused.
  *   <li>{@code ask NUMBER COMMAND} executes a command of {@link ProcessCrashes} and prints {@code answer NUMBER TEXT}.
+ *   <li>{@code ask NUMBER snapshots} replies with the number of snapshots that the node has installed.
  *   <li>{@code ask NUMBER burst PREFIX COUNT BYTES} runs a {@link ValueBurst} through this node and replies with the
  *       outcomes.
  * </ul>
@@ -255,6 +256,9 @@ public final class ProcessNode {
             } catch (ElastickvException e) {
                 return "failed: " + e;
             }
+        }
+        if (question[0].equals("snapshots")) {
+            return "" + node.metrics().snapshotsInstalled();
         }
         if (question[0].equals("resume")) {
             node.admin().resumeUpgrade(Duration.ofSeconds(20));

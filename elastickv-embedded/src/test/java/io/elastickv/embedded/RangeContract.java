@@ -15,7 +15,6 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyRange;
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.OrderedCodecs;
 import io.elastickv.api.PartitionedMap;
@@ -65,7 +64,9 @@ abstract class RangeContract {
                 .startAndAwaitReady();
         node = cluster.node(0);
         client = cluster.startClient("client");
-        node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
+        if (cluster.isElastic()) {
+            node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
+        }
     }
 
     @AfterAll
@@ -97,13 +98,6 @@ abstract class RangeContract {
 
     private static List<Long> numbers(long from, long to) {
         return LongStream.range(from, to).boxed().toList();
-    }
-
-    /** Splits the key's shard at the key's slot, and returns the action that merges the two shards again. */
-    private Runnable splitAt(Bytes key) {
-        int shard = cluster.shardOf(key);
-        node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
-        return () -> node.admin().mergeShards(shard, PATIENCE);
     }
 
     @Test
@@ -204,7 +198,7 @@ abstract class RangeContract {
         Iterator<Map.Entry<Long, String>> iterator = map.range().iterator();
         List<Long> seen = new ArrayList<>(List.of(iterator.next().getKey()));
         KeyRange.Page<Long, String> page = map.range().page(null, 1_000);
-        Runnable merge = splitAt(map.storeKey(1L));
+        Runnable merge = cluster.splitAt(map.storeKey(1L));
         IntStream.range(0, 1_500).forEach(i -> seen.add(iterator.next().getKey()));
         CompletableFuture<Void> merging = CompletableFuture.runAsync(merge, task -> new Thread(task).start());
         do {
@@ -262,7 +256,7 @@ abstract class RangeContract {
         try {
             await().atMost(PATIENCE).until(() -> next.get() > 50);
             CompletableFuture<Boolean> moves = inThread(() -> {
-                splitAt(map.storeKey(key("ann", 0L))).run();
+                cluster.splitAt(map.storeKey(key("ann", 0L))).run();
                 return true;
             });
             for (int round = 0; round < 5 || !moves.isDone(); round++) {

@@ -5,7 +5,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.KeySlot;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +36,9 @@ abstract class ServicesFixture {
                 .startAndAwaitReady();
         node = cluster.node(0);
         client = cluster.startClient("client");
-        node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
+        if (cluster.isElastic()) {
+            node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
+        }
     }
 
     @AfterAll
@@ -55,9 +56,7 @@ abstract class ServicesFixture {
 
     /** Splits the key's shard at the key's slot, and merges the two shards again. */
     void splitAndMergeAt(Bytes key) {
-        int shard = cluster.shardOf(key);
-        node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
-        node.admin().mergeShards(shard, PATIENCE);
+        cluster.splitAt(key).run();
     }
 
     /** Runs the action {@code times} times on each node. The nodes run concurrently. */

@@ -17,7 +17,6 @@ import io.elastickv.api.EphemeralEntry;
 import io.elastickv.api.FenceLostException;
 import io.elastickv.api.Grant;
 import io.elastickv.api.ImportMode;
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.Watch;
@@ -96,11 +95,10 @@ final class SessionsIT extends ServicesFixture {
                 .toList();
         awaitWaiters("crowd", count);
 
-        int shard = cluster.shardOf(b("crowd"));
-        node.admin().splitShard(shard, KeySlot.of(b("crowd")), PATIENCE);
+        Runnable merge = cluster.splitAt(b("crowd"));
         writer.close();
         assertThat(waiting.stream().map(grant -> grant.join().fence())).doesNotHaveDuplicates();
-        node.admin().mergeShards(shard, PATIENCE);
+        merge.run();
         assertThat(locks("many/")).hasSize(count);
         assertThat(held).allMatch(Grant::isHeld);
 

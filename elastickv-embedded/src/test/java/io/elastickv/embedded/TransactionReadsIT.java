@@ -29,8 +29,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -60,9 +62,11 @@ final class TransactionReadsIT extends ServicesFixture {
         return IntStream.range(0, count).mapToObj(i -> b(prefix + i)).toList();
     }
 
+    /** Returns a key in another shard, or in another slot if the engine has only one shard. */
     private Bytes keyInAnotherShard(Bytes key, String prefix) {
+        ToIntFunction<Bytes> place = cluster.isElastic() ? cluster::shardOf : KeySlot::of;
         return keys(prefix, 100).stream()
-                .filter(other -> cluster.shardOf(other) != cluster.shardOf(key))
+                .filter(other -> place.applyAsInt(other) != place.applyAsInt(key))
                 .findFirst()
                 .orElseThrow();
     }
@@ -139,11 +143,11 @@ final class TransactionReadsIT extends ServicesFixture {
     void aChangeOfAnyEarlierKeyIsNoticedEvenAcrossASplitOrAMerge() {
         List<Bytes> keys = keys("earlier", 200);
         Bytes changed = keys.get(17);
-        int shard = cluster.shardOf(changed);
+        AtomicReference<Runnable> merge = new AtomicReference<>();
         List<Runnable> events = List.of(
                 () -> {},
-                () -> node.admin().splitShard(shard, KeySlot.of(changed), PATIENCE),
-                () -> node.admin().mergeShards(shard, PATIENCE));
+                () -> merge.set(cluster.splitAt(changed)),
+                () -> merge.get().run());
         Bytes later = keyInAnotherShard(changed, "later");
         for (Runnable event : events) {
             putAll(keys, "old");
@@ -160,6 +164,7 @@ final class TransactionReadsIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("splits a shard")
     void aSplitInTheMiddleOfAnAttemptIsNoConflict() {
         PartitionedMap<String, Long, Long> map = partitioned("split");
         fill(map, "p", 10);

@@ -16,7 +16,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Files;
@@ -52,14 +52,14 @@ final class WatchHistoryIT {
     /** Counts the entries of all replicas, including the entries of the history. */
     private static long storedEntries(LocalCluster cluster) {
         return cluster.running().stream()
-                .flatMap(node -> ((EmbeddedNode) node).hosts().values().stream())
+                .flatMap(node -> NodeInspection.shards(node).values().stream())
                 .mapToLong(host -> host.stateMachine().size())
                 .sum();
     }
 
     private static long historyBytes(LocalCluster cluster) {
         return cluster.running().stream()
-                .flatMap(node -> ((EmbeddedNode) node).hosts().values().stream())
+                .flatMap(node -> NodeInspection.shards(node).values().stream())
                 .mapToLong(host -> host.stateMachine().system().feeds.usage().bytes())
                 .sum();
     }
@@ -96,6 +96,7 @@ final class WatchHistoryIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs two shards with one replica each")
     void historyDoesNotKeepANodeFromTakingAReplica() {
         try (LocalCluster cluster = LocalCluster.builder()
                 .nodes(2)

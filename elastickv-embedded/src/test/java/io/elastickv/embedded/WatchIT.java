@@ -101,10 +101,9 @@ final class WatchIT extends ServicesFixture {
         Bytes key = b("p/{x}");
         String cursor = node.watchPrefix(b("p/")).now().text();
         node.store().execute(Batch.builder().put(key, b("0")).put(key, b("1")).build());
-        int shard = cluster.shardOf(key);
-        node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
+        Runnable merge = cluster.splitAt(key);
         node.store().put(key, b("2"));
-        node.admin().mergeShards(shard, PATIENCE);
+        merge.run();
         node.store().put(key, b("3"));
         cluster.stop(1);
         cluster.wipe(1);
@@ -119,6 +118,7 @@ final class WatchIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("merges shards")
     void aMergeOfManyPiecesResetsNobody() throws Exception {
         DistributedMap<Long, Bytes> ballast = node.map("ballast", Codecs.int64(), Codecs.bytes());
         int shard = cluster.shardOf(b("{a}"));
@@ -193,8 +193,9 @@ final class WatchIT extends ServicesFixture {
         Bytes large = Bytes.copyOf(new byte[64 << 10]);
         Map<Long, Long> written = new HashMap<>();
         LongStream.range(0, 1_200).forEach(key -> written.put(key, map.put(key, large)));
+        int hotShard = cluster.isElastic() ? 1 : 0;
         long[] hot = written.keySet().stream()
-                .filter(key -> cluster.shardOf(map.storeKey(key)) == 1)
+                .filter(key -> cluster.shardOf(map.storeKey(key)) == hotShard)
                 .mapToLong(key -> key)
                 .toArray();
 
