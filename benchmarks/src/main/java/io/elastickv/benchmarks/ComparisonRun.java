@@ -1,5 +1,7 @@
 package io.elastickv.benchmarks;
 
+import java.time.Duration;
+import io.elastickv.api.Automation;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * nodes, so most requests also cross the network.
  */
 record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
+    private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
 
     /** Runs the comparison and returns the number of failed operations. */
     long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
@@ -19,6 +22,9 @@ record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding)
         Bytes value = Workload.value(0, valueBytes);
         try (BenchmarkCluster one = BenchmarkCluster.start(measured, directory.resolve("measured"));
                 BenchmarkCluster other = BenchmarkCluster.start(baseline, directory.resolve("baseline"))) {
+            // The load saturates the nodes, so a cluster could split shards and end up with another layout.
+            one.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
+            other.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
             Call put = (store, key) -> store.put(key, value);
             Call get = AsyncKeyValueStore::get;
             turns.compare("puts " + what, () -> load(one, keys, put), () -> load(other, keys, put));
