@@ -54,6 +54,11 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-jgroups-raft</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
     <dependencyManagement>
         <dependencies>
@@ -69,12 +74,27 @@
     <build>
         <finalName>counters</finalName>
         <plugins>
+            <!-- Off-heap storage needs access to two JDK packages. The manifest grants that access for "java -jar",
+                 and the jvmArguments below grant it for "mvn spring-boot:run". -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-jar-plugin</artifactId>
+                <configuration>
+                    <archive>
+                        <manifestEntries>
+                            <Add-Opens>${manifest.addOpens}</Add-Opens>
+                            <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                        </manifestEntries>
+                    </archive>
+                </configuration>
+            </plugin>
             <plugin>
                 <groupId>org.springframework.boot</groupId>
                 <artifactId>spring-boot-maven-plugin</artifactId>
                 <version>${spring-boot-4.version}</version>
                 <configuration>
                     <classifier>app</classifier>
+                    <jvmArguments>${chronicle.jvmFlags}</jvmArguments>
                 </configuration>
                 <executions>
                     <execution>

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the packaged jar, which contains fewer libraries than the test class path. */
 class JarIT {
     @Test
-    void theJarStartsAndLogs(@TempDir Path directory) throws Exception {
+    void theJarStartsOffHeapWithoutJvmFlags(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("log");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -29,7 +29,7 @@ class JarIT {
         try {
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> !process.isAlive() || Files.readString(log).contains("Started CounterApplication"));
-            assertThat(log).content().contains("node n1 serves at", "Started CounterApplication");
+            assertThat(log).content().contains("node n1 serves at", "values off heap", "Started CounterApplication");
         } finally {
             process.destroyForcibly().waitFor();
         }
