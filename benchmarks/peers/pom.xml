@@ -31,6 +31,10 @@
             <version>${project.version}</version>
         </dependency>
         <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-jgroups-raft</artifactId>
+        </dependency>
+        <dependency>
             <groupId>com.alipay.sofa</groupId>
             <artifactId>jraft-rheakv-core</artifactId>
             <version>${rheakv.version}</version>

@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import java.util.function.UnaryOperator;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
@@ -69,18 +70,25 @@ final class BenchmarkCluster implements AutoCloseable {
 
     private final Settings settings;
     private final Path data;
+    private final UnaryOperator<Elastickv> customization;
     private final List<Integer> ports;
     private final @Nullable ElastickvNode[] nodes = new ElastickvNode[NODES];
 
-    private BenchmarkCluster(Settings settings, Path data) throws IOException {
+    private BenchmarkCluster(Settings settings, Path data, UnaryOperator<Elastickv> customization) throws IOException {
         this.settings = settings;
         this.data = data;
+        this.customization = customization;
         this.ports = freePorts();
     }
 
     /** Starts the nodes on free ports, with their directories under {@code data}, and waits until they are ready. */
     static BenchmarkCluster start(Settings settings, Path data) throws IOException {
-        BenchmarkCluster cluster = new BenchmarkCluster(settings, data);
+        return start(settings, data, UnaryOperator.identity());
+    }
+
+    /** Like {@link #start(Settings, Path)}, but applies {@code customization} to the builder of each node. */
+    static BenchmarkCluster start(Settings settings, Path data, UnaryOperator<Elastickv> customization) throws IOException {
+        BenchmarkCluster cluster = new BenchmarkCluster(settings, data, customization);
         try {
             cluster.startAll();
             cluster.awaitReady();
@@ -134,7 +142,7 @@ final class BenchmarkCluster implements AutoCloseable {
             builder.checkpoints(checkpointBytes, LOG_LIMIT_BYTES);
         }
         Optional.ofNullable(settings.tls()).ifPresent(builder::tls);
-        nodes[i] = builder.start();
+        nodes[i] = customization.apply(builder).start();
     }
 
     /** Shuts down node {@code i} gracefully. */

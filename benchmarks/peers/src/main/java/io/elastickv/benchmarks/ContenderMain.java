@@ -47,7 +47,8 @@ final class ContenderMain {
         Path directory = Path.of(args[1]);
         ContenderMain main = new ContenderMain(
                 switch (PeersMain.Store.valueOf(args[0])) {
-                    case ELASTICKV -> new ElastickvContender(directory);
+                    case ELASTICKV -> ElastickvContender.builtIn(directory);
+                    case JGROUPS_RAFT -> ElastickvContender.onJGroupsRaft(directory);
                     case RHEAKV -> new RheaKvContender(BenchmarkCluster.freePorts(), directory);
                     case HAZELCAST -> new HazelcastContender(BenchmarkCluster.freePorts());
                 });

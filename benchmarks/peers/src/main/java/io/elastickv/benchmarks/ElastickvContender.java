@@ -1,5 +1,8 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.jgroupsraft.JGroupsRaft;
+import io.elastickv.embedded.Elastickv;
+import java.util.function.UnaryOperator;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Durability;
@@ -9,15 +12,24 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Elastickv with its default settings. */
+/** Elastickv with its default settings, on either replication engine. */
 final class ElastickvContender implements Contender {
 
     private final List<AsyncKeyValueStore> stores;
 
-    ElastickvContender(Path directory) throws IOException {
+    static ElastickvContender builtIn(Path directory) throws IOException {
+        return new ElastickvContender(directory, UnaryOperator.identity());
+    }
+
+    static ElastickvContender onJGroupsRaft(Path directory) throws IOException {
+        JGroupsRaft engine = JGroupsRaft.members(BenchmarkCluster.nameOf(0), BenchmarkCluster.nameOf(1), BenchmarkCluster.nameOf(2));
+        return new ElastickvContender(directory, builder -> builder.replication(engine));
+    }
+
+    private ElastickvContender(Path directory, UnaryOperator<Elastickv> engine) throws IOException {
         BenchmarkCluster.Settings defaults =
                 new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
-        stores = BenchmarkCluster.start(defaults, directory).stores();
+        stores = BenchmarkCluster.start(defaults, directory, engine).stores();
     }
 
     @Override

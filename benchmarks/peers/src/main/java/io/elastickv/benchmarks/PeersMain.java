@@ -25,6 +25,8 @@ public final class PeersMain implements Callable<Integer> {
 
     enum Store {
         ELASTICKV,
+        /** Elastickv on the jgroups-raft engine. */
+        JGROUPS_RAFT,
         RHEAKV,
         HAZELCAST
     }
