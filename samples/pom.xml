@@ -31,6 +31,10 @@
             <artifactId>elastickv-redis-adapter</artifactId>
         </dependency>
         <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-jgroups-raft</artifactId>
+        </dependency>
+        <dependency>
             <groupId>info.picocli</groupId>
             <artifactId>picocli</artifactId>
         </dependency>
@@ -87,6 +91,12 @@
                         </goals>
                         <configuration>
                             <outputFile>${project.build.directory}/elastickv-client.jar</outputFile>
+                            <artifactSet>
+                                <excludes>
+                                    <exclude>io.elastickv:elastickv-jgroups-raft</exclude>
+                                    <exclude>org.jgroups:*</exclude>
+                                </excludes>
+                            </artifactSet>
                             <transformers>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">

@@ -1,6 +1,5 @@
 package io.elastickv.benchmarks;
 
-import java.util.function.UnaryOperator;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +87,8 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Like {@link #start(Settings, Path)}, but applies {@code customization} to the builder of each node. */
-    static BenchmarkCluster start(Settings settings, Path data, UnaryOperator<Elastickv> customization) throws IOException {
+    static BenchmarkCluster start(Settings settings, Path data, UnaryOperator<Elastickv> customization)
+            throws IOException {
         BenchmarkCluster cluster = new BenchmarkCluster(settings, data, customization);
         try {
             cluster.startAll();

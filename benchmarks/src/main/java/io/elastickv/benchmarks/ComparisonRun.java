@@ -1,11 +1,11 @@
 package io.elastickv.benchmarks;
 
-import java.time.Duration;
-import io.elastickv.api.Automation;
 import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -18,6 +18,7 @@ final class CommandLines {
      */
     static CommandLine prepare(CommandLine line) {
         return line.registerConverter(Durability.class, choice(Durability.class))
+                .registerConverter(EngineOptions.Engine.class, choice(EngineOptions.Engine.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
                 .registerConverter(PlacementCommands.Rebalancing.class, choice(PlacementCommands.Rebalancing.class))
                 .registerConverter(UpgradeCommand.Action.class, choice(UpgradeCommand.Action.class))

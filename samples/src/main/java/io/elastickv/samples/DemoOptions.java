@@ -95,6 +95,9 @@ final class DemoOptions {
     private @Nullable Integer maxClusterVersion;
 
     @Mixin
+    private EngineOptions engine = new EngineOptions();
+
+    @Mixin
     private SecurityOptions security = new SecurityOptions();
 
     @Option(
@@ -189,6 +192,10 @@ final class DemoOptions {
             throw wrong("--seeds and --join cannot be combined: use --seeds for an initial member and --join for "
                     + "a node that is added later");
         }
+        String conflict = engine.conflict(single != null, !seeds.isEmpty() || !join.isEmpty() || dns != null);
+        if (conflict != null) {
+            throw wrong(conflict);
+        }
         checkPort("--port", port, 1, count);
         checkPort("--redis-port", redisPort, 0, count);
         if (host.equals(forRedis) && redisPort != 0 && Math.abs(port - redisPort) < count) {
@@ -227,7 +234,8 @@ final class DemoOptions {
         Optional.ofNullable(founder).ifPresent(builder::founder);
         Optional.ofNullable(maxClusterVersion).ifPresent(builder::maxClusterVersion);
         Optional.ofNullable(storage).ifPresent(builder::storage);
-        return security.applyTo(builder);
+        List<String> names = nodes().stream().map(NodeSettings::name).toList();
+        return security.applyTo(engine.applyTo(builder, names));
     }
 
     @Nullable

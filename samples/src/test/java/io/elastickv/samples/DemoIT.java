@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the demo jar as a user would: in a separate process that is stopped with signals. */
 @Timeout(300)
@@ -25,11 +27,13 @@ class DemoIT {
     @TempDir
     private Path directory;
 
-    @Test
-    void threeNodesInOneProcessServeTheSessionOfTheReadmeAndLeaveInTime() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"built-in", "jgroups-raft"})
+    void threeNodesInOneProcessServeTheSessionOfTheReadmeAndLeaveInTime(String engine) throws Exception {
         int port = FreePorts.row(3);
         int redis = FreePorts.row(3);
-        try (JarProcess demo = JarProcess.demo(directory, "--port", "" + port, "--redis-port", "" + redis)) {
+        try (JarProcess demo =
+                JarProcess.demo(directory, "--engine", engine, "--port", "" + port, "--redis-port", "" + redis)) {
             assertThat(demo.awaitReady())
                     .isEqualTo("ready redis=127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", redis, redis + 1, redis + 2);
             assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
@@ -40,6 +44,7 @@ class DemoIT {
             assertThat(RespConnection.once(redis + 1, "GET", "bbbb")).isEqualTo("1234");
             assertThat(RespConnection.once(redis, "GET", "bbbb")).isEqualTo("1234");
             assertThat(temporaryData()).hasSize(3);
+            assertThat(demo.err().contains("jgroups-raft")).isEqualTo(engine.equals("jgroups-raft"));
 
             assertThat(demo.terminate()).isLessThan(Duration.ofSeconds(5));
 

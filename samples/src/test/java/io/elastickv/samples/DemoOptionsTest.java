@@ -113,4 +113,14 @@ class DemoOptionsTest {
         assertThat(DemoOptions.address("::1", 5)).isEqualTo("[::1]:5");
         assertThat(DemoOptions.address("host", 5)).isEqualTo("host:5");
     }
+
+    @Test
+    void aJGroupsRaftNodeWithPeersNeedsTheNamesOfTheMembers() {
+        assertThatThrownBy(() -> nodes("--engine=jgroups-raft", "--node=a", "--join=h:1"))
+                .hasMessageContaining("needs --members");
+        assertThatThrownBy(() -> nodes("--members=a,b", "--node=a"))
+                .hasMessageContaining("--members needs --engine jgroups-raft");
+        assertThat(nodes("--engine=jgroups-raft", "--node=a", "--join=h:1", "--members=b"))
+                .hasSize(1);
+    }
 }

@@ -1,16 +1,16 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.jgroupsraft.JGroupsRaft;
-import io.elastickv.embedded.Elastickv;
-import java.util.function.UnaryOperator;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.jgroupsraft.JGroupsRaft;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /** Elastickv with its default settings, on either replication engine. */
 final class ElastickvContender implements Contender {
@@ -22,7 +22,8 @@ final class ElastickvContender implements Contender {
     }
 
     static ElastickvContender onJGroupsRaft(Path directory) throws IOException {
-        JGroupsRaft engine = JGroupsRaft.members(BenchmarkCluster.nameOf(0), BenchmarkCluster.nameOf(1), BenchmarkCluster.nameOf(2));
+        JGroupsRaft engine =
+                JGroupsRaft.members(BenchmarkCluster.nameOf(0), BenchmarkCluster.nameOf(1), BenchmarkCluster.nameOf(2));
         return new ElastickvContender(directory, builder -> builder.replication(engine));
     }
 
