@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 final class CorruptionMatrix implements AutoCloseable {
 
     private static final int VICTIM = 2;
-    private static final int SHARDS = 2;
+    private static final int SHARDS = TestEngine.isBuiltIn() ? 2 : 1;
     private static final int WRITES_BETWEEN = 20;
     private static final long CHECKPOINT_BYTES = 32 << 10;
     private static final long SEGMENT_BYTES = 128 << 10;

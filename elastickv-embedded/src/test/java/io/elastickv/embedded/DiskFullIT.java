@@ -8,6 +8,7 @@ import io.elastickv.api.ClusterEvents;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -94,8 +95,8 @@ final class DiskFullIT {
             cluster.restart(1);
             cluster.awaitReady();
             Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
-                for (int shard = 0; shard < 3; shard++) {
-                    assertThat(cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(2)))
+                for (ShardInfo shard : cluster.node(0).cluster().shards()) {
+                    assertThat(cluster.node(0).cluster().replicas(shard.id(), Duration.ofSeconds(2)))
                             .allSatisfy(replica -> assertThat(replica.lag()).isZero());
                 }
             });

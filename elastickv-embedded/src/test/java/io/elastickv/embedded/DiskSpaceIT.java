@@ -41,9 +41,10 @@ class DiskSpaceIT {
     }
 
     private static List<Bytes> keysOf(LocalCluster cluster, int shard) {
+        // If the engine has only one shard, each number still gets keys of its own.
         return IntStream.iterate(0, i -> i + 1)
-                .mapToObj(i -> Bytes.utf8("key-" + i))
-                .filter(key -> cluster.shardOf(key) == shard)
+                .mapToObj(i -> Bytes.utf8("key-" + shard + "-" + i))
+                .filter(key -> !cluster.isElastic() || cluster.shardOf(key) == shard)
                 .limit(KEYS_PER_SHARD)
                 .toList();
     }
@@ -87,7 +88,7 @@ class DiskSpaceIT {
             awaitSmall(cluster, 1);
             assertThat(cluster.node(0).cluster().loads(Duration.ofSeconds(10)).shards())
                     .extracting(ShardLoadInfo::sizeBytes)
-                    .hasSize(4)
+                    .hasSize(cluster.isElastic() ? 4 : 1)
                     .allMatch(bytes -> bytes < 10_000);
 
             // The node that missed the deletions fetches small snapshots and discards its large checkpoints.

@@ -72,6 +72,7 @@ public final class LocalCluster implements AutoCloseable {
         this.nodes = new ElastickvNode[settings.nodes];
         this.crashes = new CompletableFuture<?>[settings.nodes];
         Arrays.fill(crashes, CompletableFuture.completedFuture(null));
+        advanceClocks(settings.clockOffset);
     }
 
     /** Configures a test cluster. */
@@ -84,6 +85,7 @@ public final class LocalCluster implements AutoCloseable {
         private Durability durability = Durability.FSYNC;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private Duration electionTimeout = Duration.ofMillis(500);
+        private Duration clockOffset = Duration.ZERO;
         private @Nullable Path directory;
         private BiConsumer<Integer, Elastickv> customization = (node, builder) -> {};
 
@@ -136,6 +138,12 @@ public final class LocalCluster implements AutoCloseable {
         /** Sets the {@link Elastickv#electionTimeout election timeout}. The default in tests is 500 ms. */
         public Builder electionTimeout(Duration timeout) {
             this.electionTimeout = timeout;
+            return this;
+        }
+
+        /** Sets how far the members' wall clocks are ahead of the machine's at the start; negative for behind. */
+        public Builder clockOffset(Duration offset) {
+            this.clockOffset = offset;
             return this;
         }
 
