@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
  * {@link #earliestDeadlineNanos}, and scans all pending RPCs for expired ones only when that time is reached. If the
  * RPCs have similar timeouts, this costs one scan per timeout period and no timer work per RPC.
  */
-final class PendingCalls {
+public final class PendingCalls {
     private Call[] slots = new Call[64];
     private int size;
     private long nextId = 1;
     private long earliest = Long.MAX_VALUE;
 
     /** One pending RPC. */
-    static final class Call {
+    public static final class Call {
         /**
          * The value of {@link #frame} until the request has been put into an outgoing frame. For a large request that
          * is sent in chunks, the value lasts until the last chunk has been sent.
          */
         static final long NOT_IN_A_FRAME = Long.MAX_VALUE;
 
-        final RpcCallback callback;
+        public final RpcCallback callback;
         final long deadlineNanos;
         long id;
 
@@ -44,6 +44,13 @@ final class PendingCalls {
             this.callback = callback;
             this.deadlineNanos = deadlineNanos;
         }
+    }
+
+    /** Adds an RPC and returns its id. */
+    public long add(RpcCallback callback, long deadlineNanos) {
+        Call call = new Call(callback, deadlineNanos);
+        add(call);
+        return call.id;
     }
 
     synchronized void add(Call call) {
@@ -72,7 +79,8 @@ final class PendingCalls {
         }
     }
 
-    synchronized @Nullable Call remove(long id) {
+    /** Removes and returns the RPC with the given id, or returns null if there is none. */
+    public synchronized @Nullable Call remove(long id) {
         int slot = (int) id & (slots.length - 1);
         Call call = slots[slot];
         if (call == null || call.id != id) {
@@ -83,7 +91,8 @@ final class PendingCalls {
         return call;
     }
 
-    synchronized List<Call> removeIf(Predicate<Call> condition) {
+    /** Removes and returns the RPCs that satisfy a condition. */
+    public synchronized List<Call> removeIf(Predicate<Call> condition) {
         List<Call> removed = new ArrayList<>();
         long min = Long.MAX_VALUE;
         for (int i = 0; i < slots.length && size > 0; i++) {
@@ -104,7 +113,7 @@ final class PendingCalls {
     }
 
     /** Removes and returns the RPCs whose deadline is at or before {@code nowNanos}. */
-    List<Call> expire(long nowNanos) {
+    public List<Call> expire(long nowNanos) {
         synchronized (this) {
             if (earliest > nowNanos) {
                 return List.of();
@@ -121,7 +130,8 @@ final class PendingCalls {
         return earliest;
     }
 
-    synchronized int size() {
+    /** Returns the number of pending RPCs. */
+    public synchronized int size() {
         return size;
     }
 }

@@ -1,0 +1,320 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.PendingCalls;
+import io.elastickv.embedded.internal.transport.Responder;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcHandler;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and serves RPCs over the links of a {@link RaftChannel}. Peers are addressed by their names, which are their
+ * raft IDs. The requests and replies that are queued for one peer at the same time share a JGroups message.
+ *
+ * <p>Handlers and callbacks run on network threads. This class is thread-safe, and its public methods do not block.
+ */
+public final class ChannelRpc implements Rpc {
+    private static final Logger LOG = LoggerFactory.getLogger(ChannelRpc.class);
+    private static final int MAX_MESSAGE_BYTES = ChannelConfig.DEFAULT_MAX_MESSAGE_BYTES;
+    private static final long TIMEOUT_CHECK_MILLIS = 10;
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+
+    private final String node;
+    private final StoreLinks links;
+    private final ChannelThreads threads;
+    private final Map<Integer, RpcHandler> handlers = new ConcurrentHashMap<>();
+    private final long originNanos = System.nanoTime();
+
+    /** Runs the timeouts, the failure callbacks and the calls of this node to itself. */
+    private final ScheduledThreadPoolExecutor executor;
+
+    private final AtomicBoolean timeoutCheckScheduled = new AtomicBoolean();
+    private final PendingCalls localCalls = new PendingCalls();
+    private final AtomicLong localQueuedBytes = new AtomicLong();
+    private volatile @Nullable Thread batchingThread;
+    private volatile boolean closed;
+
+    ChannelRpc(String node, StoreLinks links, ChannelThreads threads) {
+        this.node = node;
+        this.links = links;
+        this.threads = threads;
+        this.executor = new ScheduledThreadPoolExecutor(1, task -> threads.thread("rpc", task));
+    }
+
+    @Override
+    public void register(int method, RpcHandler handler) {
+        if (handlers.putIfAbsent(method, handler) != null) {
+            throw new IllegalStateException("method " + method + " already has a handler");
+        }
+    }
+
+    @Override
+    public boolean reaches(String peer) {
+        return !closed && (peer.equals(node) || links.linkTo(peer) != null);
+    }
+
+    /**
+     * Lets the requests and replies of the calling thread wait for its next call of {@link #flush}. Only one thread can
+     * use this mode.
+     */
+    public void batchSendsOfThisThread() {
+        batchingThread = Thread.currentThread();
+    }
+
+    /** Starts sending all queued requests and replies. */
+    public void flush() {
+        for (PeerLink link : links.links()) {
+            link.flush();
+        }
+    }
+
+    /** Returns the number of RPCs that are waiting for a reply. */
+    public int pendingCalls() {
+        return localCalls.size()
+                + links.links().stream().mapToInt(link -> link.calls.size()).sum();
+    }
+
+    /**
+     * {@inheritDoc} The payload is not copied, so the caller must not modify it afterwards.
+     *
+     * @throws IllegalArgumentException if the payload has more than 32 MB
+     */
+    @Override
+    public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+        if (payload.length > MAX_MESSAGE_BYTES) {
+            throw new IllegalArgumentException("a request for RPC method " + method + " has " + payload.length
+                    + " bytes; the channel takes at most " + MAX_MESSAGE_BYTES);
+        }
+        PeerLink link = links.linkTo(peer);
+        if (link == null && !peer.equals(node)) {
+            failLater(callback, RpcFailure.NOT_SENT);
+            return;
+        }
+        PendingCalls calls = link == null ? localCalls : link.calls;
+        long deadline = nanos() + Math.min(Math.max(timeoutNanos, 0), Long.MAX_VALUE / 2);
+        long id = calls.add(callback, deadline);
+        Item.Request request =
+                new Item.Request(link == null ? id : id + link.callIdOffset, method, ByteBuffer.wrap(payload));
+        // If the link is closed after the request was queued, the closing thread finds the call and fails it.
+        if (link == null ? callThisNode(request) : send(link, request)) {
+            scheduleTimeoutCheck();
+        } else if (calls.remove(id) != null) {
+            failLater(callback, closed || (link != null && link.isClosed()) ? RpcFailure.NOT_SENT : RpcFailure.NO_ROOM);
+        }
+    }
+
+    private long nanos() {
+        return System.nanoTime() - originNanos;
+    }
+
+    private boolean send(PeerLink link, Item item) {
+        boolean queued = link.offer(item);
+        if (queued && !Thread.currentThread().equals(batchingThread)) {
+            link.flush();
+        }
+        return queued;
+    }
+
+    private boolean callThisNode(Item.Request request) {
+        if (closed || localQueuedBytes.get() >= MemoryLimits.HERE.outboxBytes()) {
+            return false;
+        }
+        localQueuedBytes.addAndGet(request.weight());
+        later(() -> {
+            localQueuedBytes.addAndGet(-request.weight());
+            serve(null, request);
+        });
+        return true;
+    }
+
+    /** Runs the handler for a request that arrived on {@code link}, or from this node if the link is null. */
+    private void serve(@Nullable PeerLink link, Item.Request request) {
+        Answer answer = new Answer(link, request.id());
+        String from = link == null ? node : link.name;
+        RpcHandler handler = handlers.get(request.method());
+        if (handler == null) {
+            answer.send(Item.Reply.NO_HANDLER, NOTHING);
+            return;
+        }
+        try {
+            handler.handle(from, request.payload().asReadOnlyBuffer(), answer);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("node {} is closing and does not serve a request from node {}", node, from, e);
+            answer.send(Item.Reply.FAILED, NOTHING);
+        } catch (RuntimeException | Error e) {
+            LOG.warn("node {}: the handler of method {} failed on a call from {}", node, request.method(), from, e);
+            answer.send(Item.Reply.FAILED, NOTHING);
+        }
+    }
+
+    private void complete(PendingCalls.@Nullable Call call, Item.Reply reply) {
+        if (call == null) {
+            return; // The RPC has already failed, for example by timing out.
+        }
+        if (reply.status() != Item.Reply.OK) {
+            fail(call.callback, reply.status() == Item.Reply.NO_HANDLER ? RpcFailure.NOT_SENT : RpcFailure.NO_ANSWER);
+            return;
+        }
+        try {
+            call.callback.success(reply.payload().asReadOnlyBuffer());
+        } catch (RuntimeException | Error e) {
+            callbackFailed(e);
+        }
+    }
+
+    private void fail(RpcCallback callback, RpcFailure failure) {
+        try {
+            callback.failure(failure);
+        } catch (RuntimeException | Error e) {
+            callbackFailed(e);
+        }
+    }
+
+    private void callbackFailed(Throwable failure) {
+        if (failure instanceof RejectedExecutionException) {
+            LOG.debug("node {} is closing and drops the result of an RPC", node, failure);
+        } else {
+            LOG.warn("node {}: the callback of an RPC failed", node, failure);
+        }
+    }
+
+    private void failLater(RpcCallback callback, RpcFailure failure) {
+        later(() -> fail(callback, failure));
+    }
+
+    private void failUnanswered(List<PendingCalls.Call> calls) {
+        calls.forEach(call -> failLater(call.callback, RpcFailure.NO_ANSWER));
+    }
+
+    private void later(Runnable task) {
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException e) {
+            // The channel is closed, but a caller may still be waiting for its callback.
+            threads.thread("rpc", task).start();
+        }
+    }
+
+    private void scheduleTimeoutCheck() {
+        if (timeoutCheckScheduled.get() || !timeoutCheckScheduled.compareAndSet(false, true)) {
+            return;
+        }
+        try {
+            Future<?> unused = executor.schedule(this::checkTimeouts, TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            timeoutCheckScheduled.set(false);
+            failUnanswered(localCalls.removeIf(call -> true));
+        }
+    }
+
+    private void checkTimeouts() {
+        timeoutCheckScheduled.set(false);
+        try {
+            long now = nanos();
+            failUnanswered(localCalls.expire(now));
+            links.links().forEach(link -> failUnanswered(link.calls.expire(now)));
+        } finally {
+            if (pendingCalls() > 0) {
+                scheduleTimeoutCheck();
+            }
+        }
+    }
+
+    StoreLinks.RpcReceiver receiver() {
+        return new StoreLinks.RpcReceiver() {
+            @Override
+            public void request(PeerLink from, Item.Request request) {
+                serve(from, request);
+            }
+
+            @Override
+            public void reply(PeerLink from, Item.Reply reply) {
+                complete(from.calls.remove(reply.id() - from.callIdOffset), reply);
+            }
+
+            @Override
+            public void closed(PeerLink link) {
+                failUnanswered(link.calls.removeIf(call -> true));
+            }
+        };
+    }
+
+    /** Fails the calls of this node to itself. The other calls have failed when their links were closed. */
+    void close() {
+        closed = true;
+        failUnanswered(localCalls.removeIf(call -> true));
+        executor.shutdown();
+    }
+
+    private final class Answer implements Responder {
+        private final AtomicBoolean sent = new AtomicBoolean();
+        private final @Nullable PeerLink link;
+        private final long id;
+
+        Answer(@Nullable PeerLink link, long id) {
+            this.link = link;
+            this.id = id;
+        }
+
+        @Override
+        public void reply(byte[]... parts) {
+            long size = 0;
+            for (byte[] part : parts) {
+                size += part.length;
+            }
+            if (fits(size)) {
+                ByteBuffer payload = ByteBuffer.allocate((int) size);
+                for (byte[] part : parts) {
+                    payload.put(part);
+                }
+                send(Item.Reply.OK, payload.flip());
+            }
+        }
+
+        @Override
+        public void reply(EncodedMessage answer) {
+            if (fits(answer.size())) {
+                ByteBuffer payload = ByteBuffer.allocate(answer.size());
+                answer.writeTo(payload);
+                send(Item.Reply.OK, payload.flip());
+            }
+        }
+
+        private boolean fits(long size) {
+            if (size > MAX_MESSAGE_BYTES) {
+                LOG.warn("node {}: a reply has {} bytes, which exceeds the size limit; the request fails", node, size);
+                send(Item.Reply.FAILED, NOTHING);
+            }
+            return size <= MAX_MESSAGE_BYTES;
+        }
+
+        void send(int status, ByteBuffer payload) {
+            if (!sent.compareAndSet(false, true)) {
+                return;
+            }
+            Item.Reply reply = new Item.Reply(id, status, payload);
+            if (link == null) {
+                later(() -> complete(localCalls.remove(id), reply));
+            } else if (!ChannelRpc.this.send(link, reply)) {
+                // A short failure reply usually fits, and saves the caller from waiting for its timeout.
+                ChannelRpc.this.send(link, new Item.Reply(id, Item.Reply.FAILED, NOTHING));
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import org.jgroups.JChannel;
+import org.jgroups.protocols.FD_ALL3;
+import org.jgroups.protocols.MERGE3;
+import org.jgroups.protocols.UNICAST3;
+import org.jgroups.protocols.VERIFY_SUSPECT2;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.NAKACK2;
+import org.jgroups.protocols.pbcast.STABLE;
+import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stack that is configured from the builder's network settings. It uses one TCP port and no multicast.
+ *
+ * <p>A killed peer is noticed when its connection closes, and a paused or unreachable peer when its heartbeats stop.
+ * The stack needs no FRAG, UFC or MFC, because {@link StoreLinks} splits large messages and limits the bytes in flight.
+ */
+final class DefaultStack extends OwnedStack {
+    private static final long MIN_SILENCE_MILLIS = 1_500;
+    private static final int HEARTBEATS_PER_SILENCE = 6;
+
+    private final String node;
+    private final NodeConfig.Network network;
+    private final long silenceMillis;
+    private final ChannelThreads threads;
+    private volatile @Nullable PeerTcp transport;
+
+    DefaultStack(
+            String node,
+            String clusterName,
+            NodeConfig.Network network,
+            long electionTimeoutMillis,
+            ChannelThreads threads) {
+        super(node, clusterName);
+        this.node = node;
+        this.network = network;
+        this.silenceMillis = Math.max(MIN_SILENCE_MILLIS, electionTimeoutMillis + electionTimeoutMillis / 2);
+        this.threads = threads;
+    }
+
+    @Override
+    JChannel createChannel() throws Exception {
+        InetAddress own = resolve(network.address().host());
+        PeerTcp tcp = new PeerTcp(node, network, resolve(network.bindAddress().host()), own, threads);
+        transport = tcp;
+        SeedDiscovery discovery = new SeedDiscovery(node, network.contacts(), own, tcp::isUnreachable);
+        MERGE3 merge = new MERGE3().setMinInterval(150).setMaxInterval(400).setCheckInterval(700);
+        FD_ALL3 heartbeats =
+                new FD_ALL3().setTimeout(silenceMillis).setInterval(silenceMillis / HEARTBEATS_PER_SILENCE);
+        VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(200);
+        NAKACK2 multicasts = new NAKACK2();
+        // Messages from a member that is not in the view yet are normal during a merge.
+        multicasts.useMcastXmit(false).setXmitInterval(200).logDiscardMessages(false);
+        UNICAST3 unicasts = new UNICAST3();
+        // Frequent acknowledgements release sent frames early. The connection to a departed member must close before
+        // the transport forgets the member's address, or each retransmission would log a warning.
+        unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
+        STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
+        GMS membership = new GMS()
+                .setJoinTimeout(500)
+                .setLeaveTimeout(200)
+                .setMaxJoinAttempts(6)
+                .setViewAckCollectionTimeout(500)
+                .setMergeTimeout(2_000)
+                .printLocalAddress(false)
+                .logCollectMessages(false)
+                .logViewWarnings(false);
+        return new ConfiguredChannel(
+                List.of(tcp, discovery, merge, heartbeats, verify, multicasts, unicasts, stable, membership));
+    }
+
+    private InetAddress resolve(String host) {
+        try {
+            return InetAddress.getByName(host);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException(
+                    "cannot listen on " + network.address() + ": the host name " + host + " is not known to this"
+                            + " machine. Set the node's address to a name or IP address of one of its interfaces",
+                    e);
+        }
+    }
+
+    @Override
+    public List<String> refusals() {
+        PeerTcp tcp = transport;
+        return tcp == null ? List.of() : tcp.refusals();
+    }
+
+    /**
+     * A channel that ignores system properties such as {@code jgroups.bind_addr}. Those properties are meant for the
+     * application's own channels.
+     */
+    private static final class ConfiguredChannel extends JChannel {
+        ConfiguredChannel(List<Protocol> protocols) throws Exception {
+            super(false);
+            prot_stack = new ProtocolStack().setChannel(this).addProtocols(protocols);
+            prot_stack.init();
+        }
+    }
+}

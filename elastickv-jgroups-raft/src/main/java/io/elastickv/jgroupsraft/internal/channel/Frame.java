@@ -1,0 +1,115 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The payload of one JGroups message between two nodes. Every frame identifies its sender completely, so two nodes need
+ * no handshake. docs/formats.md describes the bytes.
+ *
+ * @param sender the incarnation of the sending node, which is random and changes with each start
+ * @param name the name of the sending node, which is also its raft ID
+ * @param clusterId the ID of the sender's cluster, or 0 if the sender does not know the ID yet
+ * @param receiver the low half of the incarnation for which the frame is meant, or 0 for any incarnation
+ * @param start the position of the body in the sender's stream to the receiver
+ * @param acknowledged how far the sender has read the stream in the opposite direction
+ * @param body the pieces of items; see {@link ItemWriter}
+ */
+record Frame(
+        Kind kind,
+        UUID sender,
+        String name,
+        long clusterId,
+        long receiver,
+        Position start,
+        Position acknowledged,
+        ByteBuffer body) {
+
+    /** The maximum size of a body. A frame then fits into a UDP datagram, even with encryption and without FRAG. */
+    static final int MAX_BODY_BYTES = 48 << 10;
+
+    static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
+
+    private static final short MAGIC = 0x6b72;
+    private static final byte VERSION = 1;
+    private static final int FIXED_BYTES = 4 + 8 * Long.BYTES + 1;
+    private static final List<Kind> KINDS = List.of(Kind.HELLO, Kind.DATA, Kind.GOODBYE);
+
+    /** The purpose of a frame. */
+    enum Kind {
+        /** Asks the receiver to answer with any frame. */
+        HELLO,
+        /** Carries items. With an empty body, the frame only answers or acknowledges. */
+        DATA,
+        /** Announces that the sender has stopped. */
+        GOODBYE
+    }
+
+    /**
+     * A position in the bytes that one node sends to another.
+     *
+     * @param stream increases whenever the sender starts a new stream, as it does after a network partition
+     */
+    record Position(long stream, long offset) {
+        static final Position NONE = new Position(0, 0);
+    }
+
+    /** Returns whether the bytes start like a frame. */
+    static boolean startsAt(byte[] bytes, int offset, int length) {
+        return length > FIXED_BYTES && ByteBuffer.wrap(bytes).getShort(offset) == MAGIC;
+    }
+
+    byte[] encode() {
+        byte[] nameBytes = name.getBytes(UTF_8);
+        return ByteBuffer.allocate(FIXED_BYTES + nameBytes.length + body.remaining())
+                .putShort(MAGIC)
+                .put(VERSION)
+                .put((byte) KINDS.indexOf(kind))
+                .putLong(sender.getMostSignificantBits())
+                .putLong(sender.getLeastSignificantBits())
+                .putLong(clusterId)
+                .putLong(receiver)
+                .putLong(start.stream)
+                .putLong(start.offset)
+                .putLong(acknowledged.stream)
+                .putLong(acknowledged.offset)
+                .put((byte) nameBytes.length)
+                .put(nameBytes)
+                .put(body.duplicate())
+                .array();
+    }
+
+    /**
+     * Parses a frame. The body of the result shares the bytes of {@code in}.
+     *
+     * @throws IllegalArgumentException if the bytes are not a frame
+     */
+    static Frame decode(ByteBuffer in) {
+        require(in.remaining() > FIXED_BYTES && in.getShort() == MAGIC, "is not a frame");
+        require(in.get() == VERSION, "has an unknown format version");
+        int kind = in.get();
+        require(kind >= 0 && kind < KINDS.size(), "has an unknown kind");
+        UUID sender = new UUID(in.getLong(), in.getLong());
+        long clusterId = in.getLong();
+        long receiver = in.getLong();
+        Position start = new Position(in.getLong(), in.getLong());
+        Position acknowledged = new Position(in.getLong(), in.getLong());
+        int nameLength = Byte.toUnsignedInt(in.get());
+        require(nameLength > 0 && nameLength <= in.remaining(), "has a name of an invalid length");
+        byte[] name = new byte[nameLength];
+        in.get(name);
+        require(in.remaining() <= MAX_BODY_BYTES, "is too long");
+        return new Frame(
+                KINDS.get(kind), sender, new String(name, UTF_8), clusterId, receiver, start, acknowledged, in.slice());
+    }
+
+    /** Throws the exception that reports malformed input, unless the condition holds. */
+    static void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException("the message " + otherwise);
+        }
+    }
+}

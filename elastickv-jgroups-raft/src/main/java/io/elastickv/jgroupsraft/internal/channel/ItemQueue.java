@@ -1,0 +1,79 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The items that wait to be sent to one peer. Raft messages and RPCs have separate budgets and take turns, so neither
+ * kind can starve the other. Thread-safe.
+ */
+final class ItemQueue {
+    /** An item up to this weight may use the reserve, so that heartbeats and failure replies pass a full queue. */
+    private static final int SMALL_BYTES = 1 << 10;
+
+    private static final int RESERVE_BYTES = 256 << 10;
+
+    private final long budgetBytes;
+    private final Lane raft = new Lane();
+    private final Lane rpc = new Lane();
+    private boolean raftsTurn;
+    private boolean closed;
+
+    private static final class Lane {
+        final ArrayDeque<Entry> entries = new ArrayDeque<>();
+        long bytes;
+        long reserveBytes;
+    }
+
+    private record Entry(Item item, int weight, boolean inReserve) {}
+
+    /** Creates a queue in which each kind of item may exceed {@code budgetBytes} by one item and a small reserve. */
+    ItemQueue(long budgetBytes) {
+        this.budgetBytes = budgetBytes;
+    }
+
+    /** Adds an item, and returns false if the queue is full or closed. */
+    boolean offer(Item item) {
+        int weight = item.weight();
+        Lane lane = item instanceof Item.Raft ? raft : rpc;
+        synchronized (this) {
+            boolean full = lane.bytes >= budgetBytes;
+            if (closed || (full && (weight > SMALL_BYTES || lane.reserveBytes >= RESERVE_BYTES))) {
+                return false;
+            }
+            if (full) {
+                lane.reserveBytes += weight;
+            } else {
+                lane.bytes += weight;
+            }
+            return lane.entries.add(new Entry(item, weight, full));
+        }
+    }
+
+    /** Removes and returns the next item, or returns null if the queue is empty. */
+    synchronized @Nullable Item poll() {
+        raftsTurn = rpc.entries.isEmpty() || (!raftsTurn && !raft.entries.isEmpty());
+        Lane lane = raftsTurn ? raft : rpc;
+        Entry next = lane.entries.poll();
+        if (next == null) {
+            return null;
+        }
+        if (next.inReserve) {
+            lane.reserveBytes -= next.weight;
+        } else {
+            lane.bytes -= next.weight;
+        }
+        return next.item;
+    }
+
+    synchronized boolean isEmpty() {
+        return raft.entries.isEmpty() && rpc.entries.isEmpty();
+    }
+
+    /** Discards the queued items and refuses further items. */
+    synchronized void close() {
+        closed = true;
+        raft.entries.clear();
+        rpc.entries.clear();
+    }
+}

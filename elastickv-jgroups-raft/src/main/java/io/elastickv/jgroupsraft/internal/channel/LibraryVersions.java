@@ -1,0 +1,119 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the versions of JGroups and jgroups-raft. This class reads only resources and refers to no class of these
+ * libraries, so the check can run before an incompatible class fails to link.
+ *
+ * <p>The engine overrides parts of jgroups-raft, and is safe only with the code that it was tested with. That code is
+ * recognized by a checksum of its class files, because a shaded jar often has no version information.
+ */
+public final class LibraryVersions {
+    static final String JGROUPS_RAFT = "1.1.4.Final";
+
+    private static final String TESTED_JGROUPS = "5.5.7.Final";
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
+    private static final String RAFT_PACKAGE = "org/jgroups/protocols/raft/";
+    private static final List<String> RAFT_CLASSES = List.of(
+            "RAFT",
+            "RaftImpl",
+            "Leader",
+            "Follower",
+            "Learner",
+            "ELECTION",
+            "election/BaseElection",
+            "state/RaftState",
+            "PersistentState",
+            "InternalCommand",
+            "Log",
+            "LogEntry",
+            "LogEntries",
+            "AppendEntriesRequest",
+            "AppendEntriesResponse",
+            "AppendResult",
+            "REDIRECT",
+            "CLIENT");
+    private static final long RAFT_CHECKSUM = 0x6e076ac8L;
+
+    private static volatile boolean passed;
+
+    private LibraryVersions() {}
+
+    /**
+     * Checks the libraries that this module is linked to.
+     *
+     * @throws IllegalStateException if a library is missing or has an unsupported version
+     */
+    public static void check() {
+        if (!passed) {
+            check(LibraryVersions.class.getClassLoader());
+            passed = true;
+        }
+    }
+
+    static void check(ClassLoader loader) {
+        try {
+            checkRaft(loader);
+            checkJGroups(loader);
+        } catch (IOException e) {
+            throw new IllegalStateException("The versions of JGroups and jgroups-raft could not be read: " + e, e);
+        }
+    }
+
+    private static void checkRaft(ClassLoader loader) throws IOException {
+        CRC32 checksum = new CRC32();
+        for (String name : RAFT_CLASSES) {
+            try (InputStream in = loader.getResourceAsStream(RAFT_PACKAGE + name + ".class")) {
+                checksum.update(in == null ? new byte[0] : in.readAllBytes());
+            }
+        }
+        if (checksum.getValue() == RAFT_CHECKSUM) {
+            return;
+        }
+        String stated = property(loader, "META-INF/maven/org.jgroups/jgroups-raft/pom.properties", "version");
+        String found = loader.getResource(RAFT_PACKAGE + "RAFT.class") == null
+                ? "no jgroups-raft"
+                : stated == null || stated.equals(JGROUPS_RAFT)
+                        ? "another version, or classes that were modified or relocated"
+                        : "version " + stated;
+        throw new IllegalStateException("This replication engine corrects parts of jgroups-raft, and is safe only with"
+                + " jgroups-raft " + JGROUPS_RAFT + ", but the class path has " + found + ". Pin the dependency"
+                + " org.jgroups:jgroups-raft to " + JGROUPS_RAFT + ", and do not relocate it.");
+    }
+
+    private static void checkJGroups(ClassLoader loader) throws IOException {
+        // JGroups itself does not start without this file.
+        String version = property(loader, "JGROUPS_VERSION.properties", "jgroups.version");
+        if (version == null || !supportsJGroups(version)) {
+            throw new IllegalStateException("This replication engine needs JGroups " + SUPPORTED_JGROUPS + ", but the"
+                    + " class path has " + (version == null ? "no JGroups" : "version " + version) + ". Pin the"
+                    + " dependency org.jgroups:jgroups to " + TESTED_JGROUPS + ". Dependency management, such as"
+                    + " Spring Boot's, may have selected the other version.");
+        }
+    }
+
+    private static final String SUPPORTED_JGROUPS = "5.5.x";
+
+    static boolean supportsJGroups(String version) {
+        Matcher parts = VERSION.matcher(version);
+        return parts.matches() && Integer.parseInt(parts.group(1)) == 5 && Integer.parseInt(parts.group(2)) == 5;
+    }
+
+    private static @Nullable String property(ClassLoader loader, String resource, String key) throws IOException {
+        try (InputStream in = loader.getResourceAsStream(resource)) {
+            Properties properties = new Properties();
+            if (in != null) {
+                properties.load(in);
+            }
+            return properties.getProperty(key);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import java.util.List;
+import org.jgroups.JChannel;
+import org.jgroups.stack.Protocol;
+import org.jspecify.annotations.Nullable;
+
+/** A stack in a channel that the node creates, connects and closes. */
+abstract class OwnedStack implements BaseStack {
+    private final String node;
+    private final String clusterName;
+    private @Nullable JChannel channel;
+
+    OwnedStack(String node, String clusterName) {
+        this.node = node;
+        this.clusterName = clusterName;
+    }
+
+    /** Creates an unconnected channel without the Raft protocols. */
+    abstract JChannel createChannel() throws Exception;
+
+    @Override
+    public JChannel connect(StoreLinks links, List<Protocol> protocols) throws Exception {
+        JChannel created = createChannel();
+        channel = created;
+        created.setName(node);
+        // The first generator decides the address, so the channel and the Raft protocols use the same address.
+        created.addAddressGenerator(links::raftAddress);
+        created.getProtocolStack().addProtocols(protocols);
+        for (Protocol protocol : protocols) {
+            protocol.init();
+        }
+        links.open();
+        return created.connect(clusterName);
+    }
+
+    @Override
+    public void close() {
+        if (channel != null) {
+            channel.close();
+        }
+    }
+}

@@ -1,0 +1,213 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.transport.PendingCalls;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jgroups.Address;
+import org.jgroups.util.ExtendedUUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The stream of items from this node to one incarnation of a peer. A dedicated thread packs the queued items into
+ * frames and passes them down the JGroups stack. Only that thread waits if the peer is slow or paused.
+ *
+ * <p>JGroups keeps each message until the peer has received it. To bound that memory, the thread stops sending when
+ * {@link #WINDOW_BYTES} are unacknowledged. The queue then fills up and refuses items.
+ */
+final class PeerLink {
+    static final int WINDOW_BYTES = 2 << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+    private static final int ACKNOWLEDGE_BYTES = WINDOW_BYTES / 8;
+
+    /** How long the window may stay full before this node asks for an acknowledgement, which may have been lost. */
+    private static final long REMINDER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** Passes frames down the stack. */
+    interface Sender {
+        void send(PeerLink link, Frame.Kind kind, Frame.Position start, Frame.Position acknowledged, ByteBuffer body);
+    }
+
+    final String name;
+    final UUID incarnation;
+
+    /** The peer's address in the JGroups channel. */
+    final Address channelAddress;
+
+    /** The peer's address for the Raft protocols. */
+    final ExtendedUUID raftAddress;
+
+    final ItemReader reader;
+    final PendingCalls calls = new PendingCalls();
+
+    /**
+     * Added to the IDs of {@link #calls} on the wire. A late reply to a request of an earlier link then cannot be
+     * mistaken for the reply to a request of this link.
+     */
+    final long callIdOffset = UUID.randomUUID().getMostSignificantBits();
+
+    private final long stream;
+    private final Sender sender;
+    private final ItemQueue queue = new ItemQueue(MemoryLimits.HERE.outboxBytes());
+    private final Thread thread;
+
+    /** The number of body bytes sent. Only the link's thread uses this field. */
+    private long sentBytes;
+
+    private volatile long acknowledgedBytes;
+    private volatile Frame.Position lastAcknowledgement = Frame.Position.NONE;
+    private volatile boolean answerDue;
+    private volatile boolean waitingForWindow;
+    private volatile boolean leaving;
+    private volatile boolean closed;
+
+    PeerLink(
+            Frame first,
+            Address channelAddress,
+            ItemReader reader,
+            long stream,
+            Sender sender,
+            ChannelThreads threads) {
+        this.name = first.name();
+        this.incarnation = first.sender();
+        this.channelAddress = channelAddress;
+        this.raftAddress = StoreLinks.raftAddress(incarnation, name);
+        this.reader = reader;
+        this.stream = stream;
+        this.sender = sender;
+        this.thread = threads.peerThread(name, this::run);
+    }
+
+    /** Starts the thread, which first announces this node to the peer. */
+    void start() {
+        answerDue = true;
+        thread.start();
+    }
+
+    /** Queues an item, and returns false if there is no room. The item may wait until {@link #flush} is called. */
+    boolean offer(Item item) {
+        return queue.offer(item);
+    }
+
+    /** Makes the link's thread send the queued items. Does not block. */
+    void flush() {
+        if (!queue.isEmpty()) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    /** Updates the flow control after {@link #reader} has read a frame. */
+    synchronized void received(Frame frame) {
+        boolean wake = false;
+        Frame.Position acknowledged = frame.acknowledged();
+        if (acknowledged.stream() == stream && acknowledged.offset() > acknowledgedBytes) {
+            acknowledgedBytes = acknowledged.offset();
+            wake = waitingForWindow;
+        }
+        Frame.Position read = reader.position();
+        Frame.Position reported = lastAcknowledgement;
+        if (frame.kind() == Frame.Kind.HELLO
+                || read.offset() - (read.stream() == reported.stream() ? reported.offset() : 0) >= ACKNOWLEDGE_BYTES) {
+            answerDue = true;
+            wake = true;
+        }
+        if (wake) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private void run() {
+        ItemWriter writer = new ItemWriter(this::sendWithinWindow);
+        while (!closed) {
+            try {
+                boolean last = leaving;
+                for (Item item = queue.poll(); item != null; item = queue.poll()) {
+                    writer.add(item);
+                }
+                writer.flush();
+                if (last) {
+                    return;
+                }
+                answerIfDue();
+                // Sending may have consumed the thread's permit, so check for work before parking.
+                if (queue.isEmpty() && !answerDue && !leaving && !closed) {
+                    LockSupport.park(this);
+                }
+            } catch (IOException | RuntimeException | Error e) {
+                if (!closed) {
+                    LOG.warn("A message to node {} could not be sent and is dropped.", name, e);
+                }
+            }
+        }
+    }
+
+    private void sendWithinWindow(ByteBuffer body) throws IOException {
+        if (isWindowFull()) {
+            awaitWindow();
+        }
+        if (closed) {
+            throw new IOException("the link is closed");
+        }
+        send(Frame.Kind.DATA, body);
+    }
+
+    private boolean isWindowFull() {
+        return sentBytes - acknowledgedBytes >= WINDOW_BYTES;
+    }
+
+    private void awaitWindow() {
+        waitingForWindow = true;
+        long reminder = System.nanoTime() + REMINDER_NANOS;
+        while (isWindowFull() && !closed) {
+            long remaining = reminder - System.nanoTime();
+            if (remaining <= 0) {
+                send(Frame.Kind.HELLO, Frame.NO_BODY);
+                reminder = System.nanoTime() + REMINDER_NANOS;
+            } else if (!answerIfDue()) { // The peer may itself be waiting for an acknowledgement.
+                LockSupport.parkNanos(this, remaining);
+            }
+        }
+        waitingForWindow = false;
+    }
+
+    private boolean answerIfDue() {
+        boolean due = answerDue;
+        if (due) {
+            send(Frame.Kind.DATA, Frame.NO_BODY);
+        }
+        return due;
+    }
+
+    private void send(Frame.Kind kind, ByteBuffer body) {
+        answerDue = false;
+        Frame.Position read = reader.position();
+        lastAcknowledgement = read;
+        Frame.Position start = new Frame.Position(stream, sentBytes);
+        sentBytes += body.remaining();
+        sender.send(this, kind, start, read, body);
+    }
+
+    /** Lets the link's thread send the queued items and end. Waits for the thread, but not beyond the deadline. */
+    void drain(long deadlineNanos) {
+        leaving = true;
+        LockSupport.unpark(thread);
+        ChannelThreads.join(thread, deadlineNanos);
+    }
+
+    /** Discards the queued items and stops the thread. Does not block. */
+    void close() {
+        closed = true;
+        queue.close();
+        reader.discardPartialItem();
+        LockSupport.unpark(thread);
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+}

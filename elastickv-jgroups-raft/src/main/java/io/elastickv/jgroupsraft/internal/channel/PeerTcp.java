@@ -1,0 +1,235 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.handshake.Announcement;
+import io.elastickv.embedded.internal.handshake.Handshakes;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.transport.LinkFilter;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jgroups.Address;
+import org.jgroups.Event;
+import org.jgroups.Message;
+import org.jgroups.PhysicalAddress;
+import org.jgroups.protocols.BasicTCP;
+import org.jgroups.stack.DiagnosticsHandler;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.util.MaxOneThreadPerSender;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The TCP transport of the default stack. It differs from JGroups' {@code TCP} in three ways:
+ *
+ * <ul>
+ *   <li>Each connection starts with the same handshake as in the default engine, which provides TLS with mutual
+ *       authentication, the shared secret, and errors that name the cause; see {@link Handshakes}.
+ *   <li>No JGroups thread connects or writes to a socket, so a paused peer delays nobody else; see {@link Destination}.
+ *       The standard transport blocks on such a peer when it connects, multicasts or closes a connection.
+ *   <li>If two nodes connect to each other at the same time, both connections stay open, and no message is lost.
+ * </ul>
+ */
+public final class PeerTcp extends BasicTCP {
+    private static final int CONNECT_MILLIS = 1_000;
+
+    private final String node;
+    private final NodeConfig.Network network;
+    private final InetAddress ownHost;
+    private final ChannelThreads threads;
+    private final Handshakes handshakes;
+    private final Map<IpAddress, Destination> destinations = new ConcurrentHashMap<>();
+    private volatile @Nullable PeerAcceptor acceptor;
+    private volatile IpAddress self;
+    private volatile PeerAddress filteredSelf;
+
+    PeerTcp(
+            String node,
+            NodeConfig.Network network,
+            InetAddress bindHost,
+            InetAddress ownHost,
+            ChannelThreads threads) {
+        this.node = node;
+        this.network = network;
+        this.ownHost = ownHost;
+        this.threads = threads;
+        this.self = new IpAddress(ownHost, network.address().port());
+        this.filteredSelf = peerAddress(self);
+        this.handshakes = new Handshakes(this::announcement, network.tls(), CONNECT_MILLIS);
+        bind_addr = bindHost;
+        bind_port = network.bindAddress().port();
+        port_range = 0;
+        tcp_nodelay = true;
+        use_vthreads = false;
+        bundler_type = "no-bundler"; // Frames are already bundles.
+        msg_processing_policy = new FramesOnReaderThread();
+        // A restarted node has a new logical address but the same port, so forget old logical addresses soon.
+        logical_addr_cache_expiration = 10_000;
+        logical_addr_cache_reaper_interval = 10_000;
+        setThreadFactory(threads);
+        thread_pool.setMinThreads(0).setMaxThreads(64).setKeepAliveTime(10_000);
+    }
+
+    static PeerAddress peerAddress(IpAddress address) {
+        return new PeerAddress(address.getIpAddress().getHostAddress(), address.getPort());
+    }
+
+    private Announcement announcement() {
+        return new Announcement(
+                ClusterVersion.CURRENT,
+                ClusterVersion.CURRENT,
+                Announcement.Encryption.of(network.tls()),
+                node,
+                network.address().host(),
+                new InetSocketAddress(ownHost, self.getPort()));
+    }
+
+    @Override
+    public String getName() {
+        return "TCP";
+    }
+
+    @Override
+    public DiagnosticsHandler createDiagnosticsHandler() {
+        return super.createDiagnosticsHandler().setEnabled(false);
+    }
+
+    @Override
+    protected PhysicalAddress getPhysicalAddress() {
+        return self;
+    }
+
+    List<String> refusals() {
+        return handshakes.refusals();
+    }
+
+    /** Returns whether an address is this node's own, or the last attempt to connect to it has failed. */
+    boolean isUnreachable(PhysicalAddress address) {
+        Destination destination = destinations.get(address);
+        return address.equals(self) || (destination != null && destination.hasFailed());
+    }
+
+    @Override
+    public void start() throws Exception {
+        PeerAcceptor bound = new PeerAcceptor(network.bindAddress(), bind_addr, handshakes, threads);
+        acceptor = bound;
+        if (self.getPort() == 0) {
+            self = new IpAddress(ownHost, bound.port());
+            filteredSelf = peerAddress(self);
+        }
+        network.linkFilter().nodeStarted(node, filteredSelf);
+        super.start();
+    }
+
+    @Override
+    protected void handleConnect() {
+        connected = true;
+        PeerAcceptor bound = acceptor;
+        if (bound != null) {
+            bound.start(socket ->
+                    destination(new IpAddress(socket.peer().address())).serve(socket));
+        }
+    }
+
+    @Override
+    protected void handleDisconnect() {
+        connected = false;
+        PeerAcceptor bound = acceptor;
+        if (bound != null) {
+            bound.close();
+        }
+        handshakes.close();
+        destinations.values().forEach(Destination::close);
+    }
+
+    @Override
+    public void stop() {
+        handleDisconnect();
+        super.stop();
+    }
+
+    private Destination destination(IpAddress address) {
+        Destination destination = destinations.get(address);
+        if (destination == null) {
+            destination =
+                    destinations.computeIfAbsent(address, peer -> new Destination(peer, this, handshakes, threads));
+            if (!connected) {
+                destination.close();
+            }
+        }
+        return destination;
+    }
+
+    @Override
+    public void send(Address to, byte[] data, int offset, int length) {
+        LinkFilter filter = network.linkFilter();
+        if (connected
+                && to instanceof IpAddress peer
+                && !peer.equals(self)
+                && (filter == LinkFilter.OPEN || filter.allows(filteredSelf, peerAddress(peer)))) {
+            destination(peer).send(data, offset, length);
+        }
+    }
+
+    /** Passes a received message up the stack. The bytes are valid only during this call. */
+    void received(IpAddress from, byte[] data, int length) {
+        LinkFilter filter = network.linkFilter();
+        if (filter == LinkFilter.OPEN || filter.allows(peerAddress(from), filteredSelf)) {
+            receive(from, data, 0, length);
+        }
+    }
+
+    /** Suspects the members at an address to which the connection has ended. VERIFY_SUSPECT2 checks the suspicion. */
+    void connectionLost(IpAddress peer) {
+        List<Address> suspects;
+        synchronized (members) {
+            suspects = members.stream()
+                    .filter(member -> peer.equals(getPhysicalAddressFromCache(member)))
+                    .toList();
+        }
+        if (connected && !suspects.isEmpty()) {
+            num_suspect_events.increment();
+            thread_pool.execute(() -> up_prot.up(new Event(Event.SUSPECT, suspects)));
+        }
+    }
+
+    /**
+     * Closes the silent connections to nodes outside the view, which releases the threads that are blocked on them. A
+     * connection that is in use may belong to a node that is joining.
+     */
+    @Override
+    public void retainAll(Collection<Address> inView) {
+        destinations.forEach((address, destination) -> {
+            if (!inView.contains(address) && destination.isSilent() && destinations.remove(address, destination)) {
+                destination.close();
+            }
+        });
+    }
+
+    @Override
+    public String printConnections() {
+        return destinations.values().stream().map(Destination::toString).collect(Collectors.joining("\n"));
+    }
+
+    @Override
+    public BasicTCP clearConnections(boolean graceful) {
+        destinations.values().forEach(Destination::disconnect);
+        return this;
+    }
+
+    /** Saves a thread switch for each frame. Other messages go to JGroups' threads, because handling them may block. */
+    private static final class FramesOnReaderThread extends MaxOneThreadPerSender {
+        @Override
+        public boolean process(Message message, boolean oob) {
+            if (message.hasArray() && Frame.startsAt(message.getArray(), message.getOffset(), message.getLength())) {
+                tp.passMessageUp(message, true, false, true);
+                return true;
+            }
+            return super.process(message, oob);
+        }
+    }
+}

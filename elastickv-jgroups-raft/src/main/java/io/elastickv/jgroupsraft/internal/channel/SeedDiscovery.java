@@ -1,0 +1,214 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.jgroups.Address;
+import org.jgroups.BytesMessage;
+import org.jgroups.Event;
+import org.jgroups.Message;
+import org.jgroups.PhysicalAddress;
+import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.Discovery;
+import org.jgroups.protocols.PingData;
+import org.jgroups.protocols.PingHeader;
+import org.jgroups.protocols.TCPPING;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.util.NameCache;
+import org.jgroups.util.Responses;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds members at the builder's seeds, join addresses and discovered addresses, and at the addresses of past members.
+ * Unlike JGroups' {@code TCPPING}, this protocol resolves host names again and again, and ends the initial search as
+ * soon as no more replies can be expected.
+ */
+public final class SeedDiscovery extends Discovery {
+    private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
+    private static final long CHECK_MILLIS = 5;
+    private static final long LOOKUP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int MAX_PAST_MEMBERS = 256;
+
+    private final String node;
+    private final NodeConfig.Contacts contacts;
+    private final InetAddress own;
+    private final Predicate<PhysicalAddress> unreachable;
+    private final AtomicBoolean lookingUp = new AtomicBoolean();
+
+    /** The addresses of current and past members. The sides of a partition need them if the seeds are incomplete. */
+    private final Set<PhysicalAddress> known = new LinkedHashSet<>();
+
+    private volatile List<PhysicalAddress> seeds = List.of();
+    private volatile long lookedUpNanos = System.nanoTime() - LOOKUP_INTERVAL_NANOS;
+    private volatile boolean discoveryFails;
+
+    SeedDiscovery(String node, NodeConfig.Contacts contacts, InetAddress own, Predicate<PhysicalAddress> unreachable) {
+        this.node = node;
+        this.contacts = contacts;
+        this.own = own;
+        this.unreachable = unreachable;
+        id = ClassConfigurator.getProtocolId(TCPPING.class);
+        num_discovery_runs = 1;
+        // A joining node then learns of the coordinator from any member, even if the coordinator is not a seed.
+        return_entire_cache = true;
+    }
+
+    @Override
+    public String getName() {
+        return "SEED_PING";
+    }
+
+    @Override
+    public boolean isDynamic() {
+        return true;
+    }
+
+    @Override
+    protected void findMembers(List<Address> members, boolean initial, Responses responses) {
+        ask(targets(), initial);
+        if (System.nanoTime() - lookedUpNanos >= LOOKUP_INTERVAL_NANOS && lookingUp.compareAndSet(false, true)) {
+            // A name lookup or the application's discovery may block, so the search does not wait for them.
+            timer.execute(() -> lookUpAndAsk(initial), true);
+        }
+        if (initial) {
+            endWhenAllHaveAnswered(responses);
+        }
+    }
+
+    private Set<PhysicalAddress> targets() {
+        Set<PhysicalAddress> targets = new LinkedHashSet<>(seeds);
+        synchronized (known) {
+            targets.addAll(known);
+        }
+        return targets;
+    }
+
+    private void ask(Set<PhysicalAddress> targets, boolean initial) {
+        PhysicalAddress here = physicalAddressOf(local_addr);
+        PingData self = new PingData(local_addr, false, NameCache.get(local_addr), here);
+        PingHeader header = new PingHeader(PingHeader.GET_MBRS_REQ)
+                .clusterName(cluster_name)
+                .initialDiscovery(initial);
+        for (PhysicalAddress target : targets) {
+            if (!target.equals(here)) {
+                down_prot.down(new BytesMessage(target, marshal(self))
+                        .setFlag(Message.Flag.OOB)
+                        .putHeader(id, header));
+            }
+        }
+    }
+
+    private PhysicalAddress physicalAddressOf(Address member) {
+        return (PhysicalAddress) down_prot.down(new Event(Event.GET_PHYSICAL_ADDRESS, member));
+    }
+
+    private void lookUpAndAsk(boolean initial) {
+        try {
+            Set<PhysicalAddress> asked = targets();
+            Set<PhysicalAddress> found = lookUp();
+            seeds = List.copyOf(found);
+            found.removeAll(asked);
+            if (!is_leaving) {
+                ask(found, initial);
+            }
+        } finally {
+            lookedUpNanos = System.nanoTime();
+            lookingUp.set(false);
+        }
+    }
+
+    private Set<PhysicalAddress> lookUp() {
+        List<PeerAddress> addresses = new ArrayList<>(contacts.listed());
+        Callable<List<PeerAddress>> discovery = contacts.discovery();
+        try {
+            addresses.addAll(discovery == null ? List.of() : discovery.call());
+            discoveryFails = false;
+        } catch (Exception e) {
+            if (!discoveryFails && !is_leaving) {
+                LOG.warn("node {}: discovery has failed and is retried every second: {}", node, e.toString());
+            }
+            discoveryFails = true;
+        }
+        Set<PhysicalAddress> found = new LinkedHashSet<>();
+        for (PeerAddress address : addresses) {
+            try {
+                List<InetAddress> all = Arrays.asList(InetAddress.getAllByName(address.host()));
+                List<InetAddress> sameFamily =
+                        all.stream().filter(own.getClass()::isInstance).toList();
+                (sameFamily.isEmpty() ? all : sameFamily).forEach(ip -> found.add(new IpAddress(ip, address.port())));
+            } catch (UnknownHostException e) {
+                LOG.debug("node {}: the host of {} is not known yet", node, address, e);
+            }
+        }
+        return found;
+    }
+
+    private void endWhenAllHaveAnswered(Responses responses) {
+        boolean lookedUp = !lookingUp.get();
+        Set<PhysicalAddress> heard = new HashSet<>();
+        boolean viewExists = false;
+        for (PingData answer : responses) {
+            heard.add(answer.getPhysicalAddr());
+            viewExists |= answer.isServer();
+        }
+        // If a view exists, JGroups ends the search when it learns of the view's coordinator.
+        if (lookedUp
+                && !viewExists
+                && seeds.stream().allMatch(seed -> heard.contains(seed) || unreachable.test(seed))) {
+            responses.done();
+        } else if (!responses.isDone()) {
+            Future<?> unused =
+                    timer.schedule(() -> endWhenAllHaveAnswered(responses), CHECK_MILLIS, TimeUnit.MILLISECONDS, false);
+        }
+    }
+
+    /** Also introduces this node to a coordinator that another member has named, so that it can answer the join. */
+    @Override
+    protected void handleDiscoveryResponse(PingData data, Address sender) {
+        if (data != null && data.isCoord() && !data.getAddress().equals(sender) && !is_server) {
+            ask(Set.of(data.getPhysicalAddr()), true);
+            return;
+        }
+        super.handleDiscoveryResponse(data, sender);
+    }
+
+    @Override
+    public void discoveryRequestReceived(Address sender, String name, PhysicalAddress address) {
+        remember(address);
+    }
+
+    @Override
+    public Object down(Event event) {
+        Object result = super.down(event);
+        if (event.getType() == Event.VIEW_CHANGE) {
+            view.forEach(member -> remember(physicalAddressOf(member)));
+        }
+        return result;
+    }
+
+    private void remember(@Nullable PhysicalAddress address) {
+        synchronized (known) {
+            if (address != null) {
+                known.remove(address);
+                known.add(address);
+            }
+            if (known.size() > MAX_PAST_MEMBERS) {
+                known.remove(known.iterator().next());
+            }
+        }
+    }
+}

@@ -1,0 +1,430 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jgroups.Address;
+import org.jgroups.BytesMessage;
+import org.jgroups.Event;
+import org.jgroups.MergeView;
+import org.jgroups.Message;
+import org.jgroups.View;
+import org.jgroups.annotations.MBean;
+import org.jgroups.annotations.ManagedAttribute;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.stack.Protocol;
+import org.jgroups.util.ExtendedUUID;
+import org.jgroups.util.MessageBatch;
+import org.jgroups.util.NameCache;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The protocol directly below the Raft protocols. It gives them the same environment on every JGroups stack:
+ *
+ * <ul>
+ *   <li>Views contain only the channel members that currently run the store. A node greets each new member of the
+ *       channel, and says goodbye when it stops. The channel may therefore have other members, and may outlive a node.
+ *   <li>Addresses are {@link ExtendedUUID}s with a raft ID, whatever addresses the channel uses. A node has a new
+ *       address after each start, even on the same channel.
+ *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
+ * </ul>
+ *
+ * <p>Raft messages and RPCs travel in the same {@link Frame}s, which are reliable unicasts of the channel.
+ */
+@MBean(description = "Carries the Raft messages and the RPCs between the nodes that run the store")
+public final class StoreLinks extends Protocol {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLinks.class);
+    private static final long DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int REMEMBERED_INCARNATIONS = 1024;
+    private static final int MAX_LOOPBACK_MESSAGES = 8192;
+
+    /** Receives the RPC traffic, on network threads. */
+    interface RpcReceiver {
+        void request(PeerLink from, Item.Request request);
+
+        void reply(PeerLink from, Item.Reply reply);
+
+        /** Called after a link was closed, so that no replies will arrive on it. */
+        void closed(PeerLink link);
+    }
+
+    /** What this node knows about one incarnation of a peer. The knowledge outlives the links to that incarnation. */
+    private static final class Incarnation {
+        final ItemReader reader = new ItemReader(Item.MAX_BYTES);
+        boolean stopped;
+    }
+
+    private final String node;
+    private final UUID incarnation = UUID.randomUUID();
+    private final ExtendedUUID raftAddress;
+    private final ChannelThreads threads;
+    private final ExecutorService loopback;
+
+    /** The links by their channel addresses. Changed only under {@link #lock}. */
+    private final Map<Address, PeerLink> links = new ConcurrentHashMap<>();
+
+    /** The reasons for which members of the channel are ignored. */
+    private final Map<Address, String> ignored = new ConcurrentHashMap<>();
+
+    private final Object lock = new Object();
+    private final Map<UUID, Incarnation> incarnations = new LinkedHashMap<>();
+    private volatile List<Address> channelView = List.of();
+    private long streams;
+    private long views;
+    private volatile boolean started;
+    private volatile boolean left;
+    private volatile Peers peers;
+    private volatile long clusterId;
+    private volatile Consumer<List<String>> listener = names -> {};
+    private volatile @Nullable RpcReceiver rpcs;
+
+    StoreLinks(String node, ChannelThreads threads) {
+        this.node = node;
+        this.threads = threads;
+        this.raftAddress = raftAddress(incarnation, node);
+        this.peers = Peers.alone(node, raftAddress, List.of());
+        this.loopback = new ThreadPoolExecutor(
+                0,
+                1,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_LOOPBACK_MESSAGES),
+                task -> threads.thread("loopback", task),
+                new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    static ExtendedUUID raftAddress(UUID incarnation, String name) {
+        return new ExtendedUUID(incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits())
+                .put(RAFT.raft_id_key, name.getBytes(UTF_8));
+    }
+
+    /** Returns the address that this node has for the Raft protocols. */
+    ExtendedUUID raftAddress() {
+        return raftAddress;
+    }
+
+    @Override
+    public String getName() {
+        return "STORE_LINKS";
+    }
+
+    void deliverRpcsTo(RpcReceiver receiver) {
+        rpcs = receiver;
+    }
+
+    void onMembers(Consumer<List<String>> listener) {
+        this.listener = listener;
+    }
+
+    void clusterId(long id) {
+        if (clusterId != id) {
+            clusterId = id;
+            // The answers carry the peers' IDs, so a peer of another cluster is noticed at once.
+            links.keySet().forEach(member -> signal(member, Frame.Kind.HELLO));
+        }
+    }
+
+    /** Returns the names of the nodes in the view, including this node. */
+    @ManagedAttribute(description = "The nodes in the view that run the store")
+    public List<String> memberNames() {
+        return peers.names();
+    }
+
+    /** Returns the link to a node in the view, or null. */
+    @Nullable
+    PeerLink linkTo(String name) {
+        return peers.byName().get(name);
+    }
+
+    Collection<PeerLink> links() {
+        return links.values();
+    }
+
+    @Nullable
+    String transportAddressOf(String name) {
+        PeerLink link = linkTo(name);
+        Address member = name.equals(node) ? local_addr : link == null ? null : link.channelAddress;
+        Object found = member == null ? null : down_prot.down(new Event(Event.GET_PHYSICAL_ADDRESS, member));
+        return found instanceof IpAddress ip ? PeerTcp.peerAddress(ip).toString() : null;
+    }
+
+    List<String> problems() {
+        List<String> problems = new ArrayList<>(ignored.values());
+        for (String name : peers.duplicates()) {
+            problems.add("two running nodes are named " + name + ", and the one that joined later is ignored:"
+                    + " give each node its own name");
+        }
+        return problems;
+    }
+
+    /**
+     * Starts handling views and frames. Must be called when the protocols above can receive them, because a fork
+     * receives traffic from the moment it is created.
+     */
+    void open() {
+        started = true;
+    }
+
+    /** Gives the protocols above the raft address. JGroups sets addresses from the top down, so they keep it. */
+    @Override
+    @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.
+    public <T extends Protocol> T setAddress(Address address) {
+        for (Protocol above = up_prot; above != null; above = above.getUpProtocol()) {
+            above.setAddress(raftAddress);
+        }
+        return super.setAddress(address);
+    }
+
+    @Override
+    public @Nullable Object down(Message message) {
+        Address destination = message.getDest();
+        if (message.getSrc() == null) {
+            message.setSrc(raftAddress);
+        }
+        Item item = new Item.Raft(message);
+        for (PeerLink link : destination == null ? peers.links() : links.values()) {
+            if ((destination == null || destination.equals(link.raftAddress)) && link.offer(item)) {
+                link.flush();
+            }
+        }
+        if ((destination == null || destination.equals(raftAddress))
+                && !message.isFlagSet(Message.TransientFlag.DONT_LOOPBACK)) {
+            loopback.execute(() -> up_prot.up(message));
+        }
+        return null;
+    }
+
+    private void send(PeerLink link, Frame.Kind kind, Frame.Position start, Frame.Position read, ByteBuffer body) {
+        long receiver = link.incarnation.getLeastSignificantBits();
+        send(link.channelAddress, new Frame(kind, incarnation, node, clusterId, receiver, start, read, body), false);
+    }
+
+    /** Sends a frame that belongs to no stream. */
+    private void signal(Address member, Frame.Kind kind) {
+        Frame.Position none = Frame.Position.NONE;
+        send(member, new Frame(kind, incarnation, node, clusterId, 0, none, none, Frame.NO_BODY), true);
+    }
+
+    private void send(Address member, Frame frame, boolean mustNotBlock) {
+        // The links have their own flow control, so they leave the channel's credits to the application.
+        Message message = new BytesMessage(member, frame.encode()).setFlag(Message.Flag.NO_FC);
+        down_prot.down(mustNotBlock ? message.setFlag(Message.TransientFlag.DONT_BLOCK) : message);
+    }
+
+    @Override
+    public @Nullable Object up(Event event) {
+        if (event.getType() != Event.VIEW_CHANGE) {
+            return up_prot.up(event);
+        }
+        View view = event.getArg();
+        channelViewChanged(view.getMembers(), view instanceof MergeView);
+        return null;
+    }
+
+    /**
+     * Handles a view of the channel.
+     *
+     * @param greetAll whether the other members may have lost sight of this node, although it kept them in its view
+     */
+    void channelViewChanged(List<Address> view, boolean greetAll) {
+        List<Address> strangers = new ArrayList<>(view);
+        synchronized (lock) {
+            if (!started || left) {
+                return;
+            }
+            strangers.removeIf(member -> member.equals(local_addr) || (!greetAll && channelView.contains(member)));
+            channelView = view;
+            ignored.keySet().retainAll(view);
+            links.values().stream()
+                    .filter(link -> !view.contains(link.channelAddress))
+                    .toList()
+                    .forEach(this::remove);
+            publishView();
+        }
+        strangers.forEach(member -> signal(member, Frame.Kind.HELLO));
+    }
+
+    /** Handles the first view of a channel that was already connected, unless a newer view has arrived meanwhile. */
+    void joinChannel(List<Address> view) {
+        synchronized (lock) {
+            if (channelView.isEmpty()) {
+                channelViewChanged(view, true);
+            }
+        }
+    }
+
+    private void publishView() {
+        Peers before = peers;
+        peers = Peers.of(channelView, local_addr, node, raftAddress, links);
+        if (!left && (views == 0 || !peers.raftAddresses().equals(before.raftAddresses()))) {
+            NameCache.add(raftAddress, node);
+            peers.links().forEach(link -> NameCache.add(link.raftAddress, link.name));
+            List<Address> members = peers.raftAddresses();
+            up_prot.up(new Event(Event.VIEW_CHANGE, View.create(members.get(0), ++views, members)));
+            listener.accept(peers.names());
+        }
+    }
+
+    private void remove(PeerLink link) {
+        links.remove(link.channelAddress);
+        link.close();
+        NameCache.remove(link.raftAddress);
+        RpcReceiver receiver = rpcs;
+        if (receiver != null) {
+            receiver.closed(link);
+        }
+    }
+
+    @Override
+    public void up(MessageBatch batch) {
+        for (Message message : batch) {
+            up(message);
+        }
+    }
+
+    @Override
+    public @Nullable Object up(Message message) {
+        Address member = message.getSrc();
+        if (!started || left || member == null || !message.hasArray() || message.getArray() == null) {
+            return null;
+        }
+        try {
+            receive(
+                    member,
+                    Frame.decode(ByteBuffer.wrap(message.getArray(), message.getOffset(), message.getLength())));
+        } catch (IllegalArgumentException e) {
+            ignore(member, "a message from " + member + " was dropped because " + e.getMessage());
+        }
+        return null;
+    }
+
+    private void ignore(Address member, String reason) {
+        if (ignored.put(member, reason) == null) {
+            LOG.warn("node {}: {}", node, reason);
+        }
+    }
+
+    private void receive(Address member, Frame frame) {
+        PeerLink link = links.get(member);
+        if (link == null
+                || !link.incarnation.equals(frame.sender())
+                || frame.kind() == Frame.Kind.GOODBYE
+                || isOfAnotherCluster(frame)) {
+            link = updateLink(member, frame);
+            if (link == null) {
+                return;
+            }
+        }
+        boolean forThisNode = frame.receiver() == incarnation.getLeastSignificantBits();
+        if (frame.receiver() != 0 && !forThisNode) {
+            return; // The frame was meant for an earlier node on this channel.
+        }
+        List<ByteBuffer> items = forThisNode ? link.reader.read(frame.start(), frame.body()) : List.of();
+        link.received(frame);
+        if (peers.accepts(link)) {
+            for (ByteBuffer item : items) {
+                deliver(link, Item.decode(item));
+            }
+        }
+    }
+
+    private boolean isOfAnotherCluster(Frame frame) {
+        long own = clusterId;
+        return own != 0 && frame.clusterId() != 0 && frame.clusterId() != own;
+    }
+
+    /** Creates, replaces or removes the link to the sender of a frame. Returns null if the frame must be dropped. */
+    private @Nullable PeerLink updateLink(Address member, Frame frame) {
+        synchronized (lock) {
+            Incarnation sender = incarnationOf(frame.sender());
+            if (left || sender.stopped) {
+                return null;
+            }
+            PeerLink link = links.get(member);
+            boolean replaced = link != null && !link.incarnation.equals(frame.sender());
+            boolean foreign = isOfAnotherCluster(frame);
+            sender.stopped = frame.kind() == Frame.Kind.GOODBYE;
+            if (link != null && (replaced || foreign || sender.stopped)) {
+                incarnationOf(link.incarnation).stopped |= replaced;
+                remove(link);
+                link = null;
+            }
+            if (foreign && !sender.stopped) {
+                ignore(
+                        member,
+                        "node " + frame.name() + " belongs to another cluster and is ignored: check the seeds,"
+                                + " the cluster name and the data directories");
+                if (frame.kind() == Frame.Kind.HELLO) {
+                    signal(member, Frame.Kind.DATA); // Let the other node report the problem too.
+                }
+            } else {
+                ignored.remove(member);
+                if (link == null && !sender.stopped) {
+                    link = new PeerLink(frame, member, sender.reader, ++streams, this::send, threads);
+                    link.start();
+                    links.put(member, link);
+                }
+            }
+            if (views > 0) {
+                publishView();
+            }
+            return link;
+        }
+    }
+
+    private Incarnation incarnationOf(UUID id) {
+        if (incarnations.size() > REMEMBERED_INCARNATIONS) {
+            incarnations.remove(incarnations.keySet().iterator().next());
+        }
+        return incarnations.computeIfAbsent(id, unknown -> new Incarnation());
+    }
+
+    private void deliver(PeerLink link, Item item) {
+        RpcReceiver receiver = rpcs;
+        if (item instanceof Item.Raft raft) {
+            Message message = raft.message();
+            try {
+                up_prot.up(message.setSrc(link.raftAddress).setDest(message.getDest() == null ? null : raftAddress));
+            } catch (RuntimeException e) {
+                LOG.warn("node {}: a Raft message from node {} could not be handled", node, link.name, e);
+            }
+        } else if (item instanceof Item.Request request && receiver != null) {
+            receiver.request(link, request);
+        } else if (item instanceof Item.Reply reply && receiver != null) {
+            receiver.reply(link, reply);
+        }
+    }
+
+    /** Sends the queued items if that takes only a moment, says goodbye, and stops all traffic. Idempotent. */
+    void leave() {
+        List<PeerLink> open;
+        synchronized (lock) {
+            left = true;
+            open = List.copyOf(links.values());
+        }
+        long deadline = System.nanoTime() + DRAIN_NANOS;
+        open.forEach(link -> link.drain(deadline));
+        synchronized (lock) {
+            open.forEach(this::remove);
+            publishView();
+        }
+        open.forEach(link -> signal(link.channelAddress, Frame.Kind.GOODBYE));
+        loopback.shutdown();
+        NameCache.remove(raftAddress);
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * Runs the Raft protocols and the node's RPCs in a JGroups stack. {@link RaftChannel} is the entry point.
+ *
+ * <p>The upper part of the stack is always the same: {@link StoreLinks}, ELECTION, RAFT and REDIRECT. The lower part is
+ * the default stack, the application's XML configuration, or the application's channel up to its FORK protocol.
+ */
+@NullMarked
+package io.elastickv.jgroupsraft.internal.channel;
+
+import org.jspecify.annotations.NullMarked;
