@@ -6,12 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.NodeMetrics;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,8 +59,8 @@ class CheckpointIT {
                         (i, builder) -> builder.checkpoints(64 << 10, 1 << 20).segmentBytes(SEGMENT_BYTES));
     }
 
-    private static CheckpointMetrics.Counts counts(ElastickvNode node) {
-        return ((EmbeddedNode) node).checkpointCounts();
+    private static NodeMetrics counts(ElastickvNode node) {
+        return node.metrics();
     }
 
     private static Bytes key(int i) {
@@ -184,10 +183,10 @@ class CheckpointIT {
             LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, long count, int... members) {
         long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
         long[] wanted = Arrays.stream(members)
-                .mapToLong(i -> counts(cluster.node(i)).written() + count)
+                .mapToLong(i -> counts(cluster.node(i)).checkpointsWritten() + count)
                 .toArray();
         while (!IntStream.range(0, members.length)
-                .allMatch(m -> counts(cluster.node(members[m])).written() >= wanted[m])) {
+                .allMatch(m -> counts(cluster.node(members[m])).checkpointsWritten() >= wanted[m])) {
             assertThat(System.nanoTime() - deadlineNanos)
                     .as("checkpoints are made while so much is written")
                     .isNegative();
@@ -203,10 +202,11 @@ class CheckpointIT {
             LocalCluster cluster, SplittableRandom random, Map<Bytes, Bytes> expected, int member) {
         do {
             fillUntilCheckpoints(cluster, random, expected, 1, member);
-        } while (NodeInspection.firstIndex((EmbeddedNode) cluster.node(member), 0) == 1);
+        } while (NodeInspection.firstIndex(cluster.node(member), 0) == 1);
     }
 
     @Test
+    @BuiltInEngineOnly("needs an idle shard that shares the log with busy shards")
     void theLogStaysBoundedHoweverMuchIsWritten() {
         SplittableRandom random = new SplittableRandom(1);
         Map<Bytes, Bytes> expected = new HashMap<>();
@@ -236,7 +236,7 @@ class CheckpointIT {
             awaitAgreement(cluster, expected);
             Awaitility.await("the log shrinks").atMost(PATIENCE).until(() -> logBytes(cluster, 1) < 8 << 20);
             for (int i = 0; i < 3; i++) {
-                assertThat(counts(cluster.node(i)).failed()).isZero();
+                assertThat(counts(cluster.node(i)).checkpointsFailed()).isZero();
                 assertThat(checkpointFiles(cluster, i, name -> name.endsWith(".manifest")))
                         .hasSizeBetween(4, 8);
                 assertThat(checkpointFiles(cluster, i, name -> name.endsWith(".manifest")))
@@ -263,7 +263,7 @@ class CheckpointIT {
                 cluster.restart(away);
                 Awaitility.await("the state arrives")
                         .atMost(PATIENCE)
-                        .until(() -> counts(cluster.node(away)).installed() > 0);
+                        .until(() -> counts(cluster.node(away)).snapshotsInstalled() > 0);
                 load.awaitProgress(50);
                 cluster.awaitReady();
                 load.stopAndVerify("a state is fetched, seed " + seed);
@@ -274,8 +274,8 @@ class CheckpointIT {
                 cluster.store(0).get(counter).ifPresent(value -> expected.put(counter, value.value()));
             }
             awaitAgreement(cluster, expected);
-            assertThat(counts(cluster.node(present)).served()
-                            + counts(cluster.node((away + 2) % 3)).served())
+            assertThat(counts(cluster.node(present)).snapshotsServed()
+                            + counts(cluster.node((away + 2) % 3)).snapshotsServed())
                     .isPositive();
             // The returned node is a full member again, so it forms a majority with one other node.
             cluster.stop(present);
@@ -353,7 +353,7 @@ class CheckpointIT {
                 awaitAgreement(cluster, expected);
                 cluster.store(0).clear();
             }
-            assertThat(counts(cluster.node(1)).written()).isPositive();
+            assertThat(counts(cluster.node(1)).checkpointsWritten()).isPositive();
         }
     }
 
@@ -371,7 +371,7 @@ class CheckpointIT {
             cluster.restart(2);
             cluster.awaitReady();
             awaitAgreement(cluster, expected);
-            assertThat(counts(cluster.node(2)).installed())
+            assertThat(counts(cluster.node(2)).snapshotsInstalled())
                     .as("from its own disk")
                     .isZero();
         }
@@ -402,14 +402,14 @@ class CheckpointIT {
             fill(cluster.store(0), random, 100, expected);
             Awaitility.await("the state arrives")
                     .atMost(PATIENCE)
-                    .until(() -> counts(cluster.node(2)).installed() > 0);
+                    .until(() -> counts(cluster.node(2)).snapshotsInstalled() > 0);
             awaitAgreement(cluster, expected);
             cluster.awaitReady();
             // A received snapshot is as durable as a local checkpoint, so the node restarts without another snapshot.
             cluster.stop(2);
             cluster.restart(2);
             awaitAgreement(cluster, expected);
-            assertThat(counts(cluster.node(2)).installed()).isZero();
+            assertThat(counts(cluster.node(2)).snapshotsInstalled()).isZero();
         }
     }
 

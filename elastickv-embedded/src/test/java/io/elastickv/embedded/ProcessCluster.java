@@ -68,11 +68,8 @@ final class ProcessCluster implements AutoCloseable {
         for (int i = 0; i < size; i++) {
             start(i);
         }
-        Elastickv builder = Elastickv.builder().name("client").seeds(seeds());
-        TestEngine.underTest()
-                .configureClient(builder, memberNames(), machines.addressOfClient(), directory.resolve("client"));
         try {
-            this.client = builder.start();
+            this.client = clientBuilder("client").start();
         } catch (RuntimeException e) {
             killAll();
             throw e;
@@ -103,6 +100,14 @@ final class ProcessCluster implements AutoCloseable {
 
     static int numberOf(String name) {
         return Integer.parseInt(name.substring(1));
+    }
+
+    /** Returns a builder for a node in this process that does not vote. */
+    Elastickv clientBuilder(String name) {
+        Elastickv builder = Elastickv.builder().name(name).seeds(seeds());
+        TestEngine.underTest()
+                .configureClient(builder, memberNames(), machines.addressOfClient(), directory.resolve(name));
+        return builder;
     }
 
     ElastickvNode client() {

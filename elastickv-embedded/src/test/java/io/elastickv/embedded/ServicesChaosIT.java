@@ -81,6 +81,7 @@ final class ServicesChaosIT {
                 "ChangeLog # position.compareTo(reached) > 0 # position.version() > reached.version() + 1 # never seen",
                 "Intents # changes || held.blocksReaders # changes && held.blocksReaders # not serializable"
             })
+    @BuiltInEngineOnly("reads the sources of this module")
     void aPlantedBugIsFound(String type, String right, String wrong, String finding) throws Exception {
         String source =
                 Files.readString(Path.of("src/main/java/io/elastickv/embedded/internal/servicestate", type + ".java"));
@@ -119,11 +120,7 @@ final class ServicesChaosIT {
         NetworkNamespaces network = open(new NetworkNamespaces(size));
         ProcessCluster cluster = open(new ProcessCluster(directory, "192m", settings, size, network));
         List<ElastickvNode> callers = IntStream.range(0, 3)
-                .mapToObj(i -> open(Elastickv.builder()
-                        .name("caller" + i)
-                        .storageless()
-                        .address(network.addressOfClient(), 0)
-                        .seeds(cluster.seeds())
+                .mapToObj(i -> open(cluster.clientBuilder("caller" + i)
                         .requestTimeout(Duration.ofSeconds(2))
                         .faults((from, to) -> cutOff != i, System::currentTimeMillis)
                         .start()))
@@ -148,7 +145,9 @@ final class ServicesChaosIT {
         Future<?> cutting = cutter.scheduleWithFixedDelay(
                 () -> cutOff = random.nextInt(4 * callers.size()), 3, 3, TimeUnit.SECONDS);
 
-        PlacementNemesis placement = open(new PlacementNemesis(cluster.client().cluster(), seed));
+        PlacementNemesis placement = TestEngine.isBuiltIn()
+                ? open(new PlacementNemesis(cluster.client().cluster(), seed))
+                : null;
         NetworkNemesis nemesis = new NetworkNemesis(cluster, network, new ProcessHistories(cluster, seed, 0, 1), seed);
         for (long endNanos = System.nanoTime() + duration.toNanos(); System.nanoTime() < endNanos; ) {
             nemesis.run(Math.min(EPOCH_NANOS, endNanos - System.nanoTime()));
@@ -156,8 +155,11 @@ final class ServicesChaosIT {
         }
         cutting.cancel(false);
         cutter.submit(() -> cutOff = -1).get();
-        placement.close();
-        System.out.println(nemesis + "; " + placement);
+        System.out.println(nemesis);
+        if (placement != null) {
+            placement.close();
+            System.out.println(placement);
+        }
 
         List<String> violations = new ArrayList<>();
         for (Workload workload : workloads) {

@@ -125,8 +125,8 @@ public final class NodeInspection {
     }
 
     /** Returns the first log index of the node's replica of the group. */
-    public static long firstIndex(EmbeddedNode node, int group) {
-        return Objects.requireNonNull(node.hosts().get(group)).group().status().firstIndex();
+    public static long firstIndex(ElastickvNode node, int group) {
+        return Objects.requireNonNull(shards(node).get(group)).group().status().firstIndex();
     }
 
     private static boolean isMember(ShardHost host) {
