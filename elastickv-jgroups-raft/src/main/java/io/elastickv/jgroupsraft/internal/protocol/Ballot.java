@@ -1,0 +1,136 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jgroups.Address;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The votes that a coordinator has collected in one poll. A voter leaves the choice of the leader to the coordinator,
+ * and the coordinator counts each vote only as Raft's voter would have cast it: a candidate wins if a majority of the
+ * <em>candidate's</em> members have logs that are not newer than the candidate's log (Raft, section 5.4.1).
+ */
+final class Ballot {
+
+    private record Voter(Address address, Identity identity, Vote vote) {
+        boolean hasSeat() {
+            return vote.members().hasSeat(identity);
+        }
+    }
+
+    private static final Comparator<Voter> BY_LOG = Comparator.<Voter>comparingLong(
+                    voter -> voter.vote().lastTerm())
+            .thenComparingLong(voter -> voter.vote().lastIndex());
+
+    /** The number of the pre-vote, or 0 if the votes are binding. */
+    final long preVote;
+
+    private final Address coordinator;
+    private final Map<Address, Voter> voters = new LinkedHashMap<>();
+    private long highestTerm;
+
+    Ballot(Address coordinator, long preVote) {
+        this.coordinator = coordinator;
+        this.preVote = preVote;
+    }
+
+    void add(Address address, Identity identity, long term, Vote vote) {
+        voters.putIfAbsent(address, new Voter(address, identity, vote));
+        highestTerm = Math.max(highestTerm, term);
+    }
+
+    long highestTerm() {
+        return highestTerm;
+    }
+
+    boolean hasVotesOf(Collection<Address> addresses) {
+        return voters.keySet().containsAll(addresses);
+    }
+
+    /**
+     * Returns the winner, or null if no candidate has enough votes yet. The coordinator prefers itself, because it has
+     * just proven that it can reach the voters.
+     */
+    @Nullable
+    Elected winner(boolean mayFound) {
+        Comparator<Voter> preference = Comparator.comparing(Voter::hasSeat)
+                .thenComparing(voter -> voter.address().equals(coordinator))
+                .thenComparing(BY_LOG);
+        for (Voter candidate :
+                voters.values().stream().sorted(preference.reversed()).toList()) {
+            Members members = candidate.vote().members();
+            if (!candidate.vote().eligible()) {
+                continue;
+            }
+            if (members.isFounded() && supporters(candidate).size() >= members.majority()) {
+                return new Elected(candidate.address(), members);
+            }
+            Members founded = !members.isFounded() && mayFound ? found(members) : null;
+            if (founded != null) {
+                return new Elected(candidate.address(), founded);
+            }
+        }
+        return null;
+    }
+
+    /** Explains to an operator why there is no winner. */
+    String problem() {
+        Voter best = voters.values().stream().max(BY_LOG).orElseThrow();
+        Members members = best.vote().members();
+        List<String> answered = voters.values().stream()
+                .map(voter -> voter.identity().name())
+                .sorted()
+                .toList();
+        if (!members.isFounded()) {
+            return "The first election needs all founding members " + members.names()
+                    + ", each configured with the same members. These nodes have answered: " + answered + ".";
+        }
+        List<String> replaced = voters.values().stream()
+                .map(Voter::identity)
+                .filter(node -> members.seats().containsKey(node.name()) && !members.hasSeat(node))
+                .map(Identity::name)
+                .toList();
+        return "An election needs " + members.majority() + " of the members " + members.names()
+                + ". These members are able to vote: " + supporters(best) + "."
+                + (replaced.isEmpty()
+                        ? ""
+                        : " These members have lost their data and cannot vote: " + replaced
+                                + ". If a majority has lost its data, restore a backup into a new cluster.");
+    }
+
+    private List<String> supporters(Voter candidate) {
+        return voters.values().stream()
+                .filter(voter -> candidate.vote().members().hasSeat(voter.identity()))
+                .filter(voter -> BY_LOG.compare(voter, candidate) <= 0)
+                .map(voter -> voter.identity().name())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns the members of a new cluster if all founders have voted with empty logs and no voter knows another
+     * cluster. A majority is not enough, because it could consist of a node that has lost its data and a node that has
+     * never had any.
+     */
+    private @Nullable Members found(Members founders) {
+        SortedMap<String, Long> seats = new TreeMap<>();
+        for (Voter voter : voters.values()) {
+            if (voter.vote().members().equals(founders)
+                    && founders.seats().containsKey(voter.identity().name())) {
+                seats.putIfAbsent(voter.identity().name(), voter.identity().storageId());
+            }
+        }
+        Members founded = Members.founded(seats);
+        boolean otherCluster = voters.values().stream()
+                .map(voter -> voter.vote().members())
+                .anyMatch(members -> members.isFounded() && members.clusterId() != founded.clusterId());
+        return seats.size() == founders.seats().size() && !otherCluster ? founded : null;
+    }
+}

@@ -1,0 +1,117 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Rejected;
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.SnapshotOffer;
+import org.jgroups.Address;
+import org.jgroups.protocols.raft.LogEntry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the leader's requests on a follower or learner (Raft, section 5.3). The central value is the verified index,
+ * up to which the log is proven to equal the log of the current term's leader. The follower neither acknowledges nor
+ * commits anything beyond that index.
+ */
+final class Following {
+
+    private final Consensus node;
+    private final RaftLog log;
+    private long verified;
+    private long round;
+    private long heardAt;
+    private @Nullable Address awaitsResponse;
+
+    Following(Consensus node) {
+        this.node = node;
+        this.log = node.log;
+    }
+
+    /** Forgets what was verified, because the term has changed or a snapshot has replaced the log. */
+    void reset() {
+        verified = 0;
+        round = 0;
+        awaitsResponse = null;
+    }
+
+    void onAppend(Received message, Append request) {
+        heard(message, request.round());
+        long index = request.prevIndex();
+        if (!matches(index, request.prevTerm())) {
+            reject(message, index, index);
+            return;
+        }
+        for (LogEntry entry : request.entries()) {
+            if (!matches(++index, entry.term())) {
+                if (index <= node.commitIndex()) {
+                    reject(message, request.prevIndex(), index);
+                    return;
+                }
+                if (index <= log.last()) {
+                    log.deleteFrom(index);
+                }
+                log.append(entry);
+            }
+        }
+        verified = Math.max(verified, index);
+        node.commitTo(Math.min(request.commitIndex(), verified));
+        node.raft.countAppended(request.entries().size());
+        if (request.round() > 0) {
+            awaitsResponse = message.from();
+        }
+    }
+
+    void onSnapshotOffer(Received message, SnapshotOffer offer) {
+        heard(message, offer.round());
+        if (matches(offer.index(), offer.term())) {
+            verified = Math.max(verified, offer.index());
+            node.commitTo(offer.index());
+        } else if (offer.index() <= node.commitIndex()) {
+            reject(message, offer.prevIndex(), offer.index());
+            return;
+        } else {
+            node.snapshots.install(message.sender().name(), offer.index());
+        }
+        awaitsResponse = message.from();
+    }
+
+    /** Sends one response for all requests of this step. The log must be durable. */
+    void acknowledge() {
+        if (awaitsResponse != null) {
+            node.send(awaitsResponse, new Accepted(verified, node.commitIndex(), round));
+            awaitsResponse = null;
+        }
+    }
+
+    /** Gives up on a silent leader, even if the leader is still in the JGroups view. */
+    void checkLeader() {
+        if (node.leadership() == null && node.now() - heardAt > node.timing.electionNanos()) {
+            node.forgetLeader();
+        }
+    }
+
+    private void heard(Received message, long requestRound) {
+        node.follow(message);
+        heardAt = node.now();
+        round = Math.max(round, requestRound);
+    }
+
+    private boolean matches(long index, long term) {
+        return index <= verified || log.contains(index, term);
+    }
+
+    /** Suggests where the leader should continue. The suggestion is only a hint, so no entry is deleted. */
+    private void reject(Received message, long prevIndex, long unmatchedIndex) {
+        long hint;
+        if (unmatchedIndex > log.last()) {
+            hint = log.last();
+        } else if (unmatchedIndex <= node.commitIndex()) {
+            hint = node.commitIndex();
+        } else {
+            hint = Math.max(node.commitIndex(), log.firstIndexOfTermAt(unmatchedIndex) - 1);
+        }
+        node.raft.countRejection(unmatchedIndex > log.last());
+        node.send(message.from(), new Rejected(prevIndex, hint, round));
+    }
+}

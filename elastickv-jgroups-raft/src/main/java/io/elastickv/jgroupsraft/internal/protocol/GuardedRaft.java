@@ -1,0 +1,195 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jgroups.Address;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.protocols.raft.Role;
+import org.jgroups.raft.Options;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Closes the public methods of RAFT through which JMX, probe or application code could bypass the protocol, and keeps
+ * RAFT's own state and statistics up to date for these tools. {@link SafeRaft} is the only subclass.
+ */
+public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
+
+    private volatile RaftStatus status = RaftStatus.INITIAL;
+    private volatile boolean started;
+
+    GuardedRaft() {
+        id = RAFT_ID;
+        // The state decides when to write checkpoints, unless an operator sets a limit.
+        max_log_size = Long.MAX_VALUE;
+    }
+
+    @Override
+    public String getName() {
+        return "RAFT";
+    }
+
+    /** Returns what this node knows about its group. Thread-safe. */
+    public RaftStatus status() {
+        return status;
+    }
+
+    @Override
+    public List<String> members() {
+        Members members = status.members();
+        return members.seats().isEmpty() ? super.members() : members.names();
+    }
+
+    /** Sets the founding members. They matter only until the log has an entry. */
+    @Override
+    public RAFT members(Collection<String> founders) {
+        if (started) {
+            throw refused("Setting the members of a running node", "Use addServer or removeServer.");
+        }
+        return super.members(founders);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> setAsync(byte[] data, int offset, int length, boolean internal, Options options) {
+        return CompletableFuture.failedFuture(refused("Writing to the log directly", "Use the store's API."));
+    }
+
+    @Override
+    public CompletableFuture<byte[]> getAsync(byte[] data, int offset, int length, Options options) {
+        return CompletableFuture.failedFuture(refused("Reading the state directly", "Use the store's API."));
+    }
+
+    @Override
+    public int currentTerm(long term) {
+        throw refusedElectionChange();
+    }
+
+    @Override
+    public long createNewTerm() {
+        throw refusedElectionChange();
+    }
+
+    @Override
+    public RAFT votedFor(Address member) {
+        throw refusedElectionChange();
+    }
+
+    @Override
+    public int trySetLeaderAndTerm(Address leader, long term) {
+        throw refusedElectionChange();
+    }
+
+    @Override
+    public RAFT leader(@Nullable Address leader) {
+        return setLeaderAndTerm(leader, 0);
+    }
+
+    /** Makes this node step down or forget its leader if {@code leader} is null. All other calls are refused. */
+    @Override
+    public RAFT setLeaderAndTerm(@Nullable Address leader, long term) {
+        if (leader != null || term != 0) {
+            throw refusedElectionChange();
+        }
+        stepDown();
+        return this;
+    }
+
+    @Override
+    public RAFT logUseFsync(boolean fsync) {
+        if (!fsync) {
+            throw refused("Switching off fsync", "Acknowledged writes would be lost in a power failure.");
+        }
+        return this;
+    }
+
+    /** Does nothing, because {@link RaftLog} has a cache that is limited in bytes. */
+    @Override
+    public void enableLogCache() {}
+
+    /** Does nothing, because the state is restored from its own checkpoints. */
+    @Override
+    public void initStateMachineFromLog() {}
+
+    /** Does nothing, because {@link Delivery} tracks the proposals. */
+    @Override
+    protected void createRequestTable() {}
+
+    /** Does nothing, because {@link Leadership} tracks the followers. */
+    @Override
+    protected void createCommitTable() {}
+
+    /** Treats a node as a learner also if it has a member's name but not that member's data directory. */
+    @Override
+    protected RAFT changeRole(Role role) {
+        RaftStatus known = status;
+        boolean unseated = known.members().isFounded() && !known.voter();
+        return super.changeRole(role == Role.Follower && unseated ? Role.Learner : role);
+    }
+
+    abstract void stepDown();
+
+    void markStarted() {
+        started = true;
+    }
+
+    boolean isStarted() {
+        return started;
+    }
+
+    /** Publishes the status, and returns whether it has changed. */
+    boolean publish(RaftStatus next) {
+        if (next.equals(status)) {
+            return false;
+        }
+        status = next;
+        super.members(next.members().names());
+        if (!next.leading()) {
+            changeRole(next.members().seats().containsKey(raft_id) ? Role.Follower : Role.Learner);
+        }
+        return true;
+    }
+
+    /** Writes a higher term to the log. */
+    void storeTerm(long term) {
+        raft_state.tryAdvanceTerm(term);
+    }
+
+    void storeLeader(@Nullable Address leader) {
+        raft_state.setLeader(leader);
+    }
+
+    void countAppended(int entries) {
+        if (entries > 0) {
+            num_successful_append_requests += entries;
+            avg_append_entries_batch_size.add(entries);
+        }
+    }
+
+    void countRejection(boolean entryMissing) {
+        if (entryMissing) {
+            num_failed_append_requests_not_found++;
+        } else {
+            num_failed_append_requests_wrong_term++;
+        }
+    }
+
+    void countResend() {
+        num_resends++;
+    }
+
+    void countSnapshot() {
+        num_snapshots++;
+    }
+
+    void countSnapshotReceived() {
+        num_snapshot_received++;
+    }
+
+    private static UnsupportedOperationException refusedElectionChange() {
+        return refused("Setting the term, the vote or the leader", "Use ELECTION's runVotingThread operation.");
+    }
+
+    private static UnsupportedOperationException refused(String action, String advice) {
+        return new UnsupportedOperationException(action + " is not allowed on Elastickv's RAFT protocol. " + advice);
+    }
+}

@@ -1,0 +1,278 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jgroups.protocols.raft.InternalCommand;
+import org.jgroups.protocols.raft.Log;
+import org.jgroups.protocols.raft.LogEntries;
+import org.jgroups.protocols.raft.LogEntry;
+import org.jgroups.util.ByteArrayDataInputStream;
+import org.jgroups.util.ByteArrayDataOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol's view of the durable {@link Log}. New entries stay in memory until {@link #sync}, so that one write and
+ * one fsync cover all entries of a step. The class also caches the newest entries, and knows the term and the members
+ * at every index without reading the disk.
+ *
+ * <p>The log holds the entries after {@link #base()}. Of the entry at the base, only the term is known.
+ */
+final class RaftLog {
+
+    private static final long CACHE_BYTES = 4 << 20;
+    private static final int ENTRY_OVERHEAD_BYTES = 96;
+
+    private final Log disk;
+    private final NavigableMap<Long, Long> termsByFirstIndex = new TreeMap<>();
+    private final NavigableMap<Long, Members> membersByIndex = new TreeMap<>();
+    private final Map<Long, LogEntry> cache = new HashMap<>();
+    private long firstCached;
+    private long cachedBytes;
+    private long diskBytes;
+    private long base;
+    private long durable;
+    private long last;
+
+    /** Reads the log, and discards the log if the log does not lead up to the checkpoint at {@code start}. */
+    RaftLog(Log disk, SnapshotPoint start, Members founders) {
+        this.disk = disk;
+        last = durable = disk.lastAppended();
+        diskBytes = disk.sizeInBytes();
+        firstCached = last + 1;
+        base = Math.min(disk.firstAppended(), last);
+        if (base == 1 && read(1).internal()) {
+            // The real first entry, unlike the placeholder that a snapshot leaves, holds the founding members.
+            base = 0;
+        }
+        termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());
+        for (long index = base + 1; index <= last; index++) {
+            record(index, read(index));
+        }
+        if (start.index() > 0 && start.index() >= base) {
+            adopt(start);
+        } else {
+            membersByIndex.put(0L, start.index() == 0 ? founders : start.members());
+        }
+    }
+
+    /** Returns an entry that holds the members. jgroups-raft's tools can read the entry as an internal command. */
+    static LogEntry membersEntry(long term, InternalCommand.Type type, @Nullable String name, Members members) {
+        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(128);
+        try {
+            new InternalCommand(type, name).writeTo(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        out.write(members.toBytes());
+        return new LogEntry(term, Arrays.copyOf(out.buffer(), out.position())).internal(true);
+    }
+
+    /** Returns the approximate memory that an entry occupies. */
+    static long weight(LogEntry entry) {
+        return (long) entry.length() + ENTRY_OVERHEAD_BYTES;
+    }
+
+    long base() {
+        return base;
+    }
+
+    long last() {
+        return last;
+    }
+
+    long durable() {
+        return durable;
+    }
+
+    long lastTerm() {
+        return termAt(last);
+    }
+
+    long sizeInBytes() {
+        return diskBytes;
+    }
+
+    /** Returns the term of an entry between the base and the last entry. */
+    long termAt(long index) {
+        return termRun(index).getValue();
+    }
+
+    /** Returns the lowest known index that has the same term as {@code index}. */
+    long firstIndexOfTermAt(long index) {
+        return termRun(index).getKey();
+    }
+
+    boolean contains(long index, long term) {
+        return index >= base && index <= last && termAt(index) == term;
+    }
+
+    /** Returns the newest members. Members take effect when their entry is appended. */
+    Members members() {
+        return membersAt(last);
+    }
+
+    Members membersAt(long index) {
+        return Objects.requireNonNull(membersByIndex.floorEntry(index)).getValue();
+    }
+
+    /** Returns the index of the newest entry that holds members. */
+    long membersIndex() {
+        return membersByIndex.lastKey();
+    }
+
+    /** Returns whether the node has a seat at {@code index} or at any later index. */
+    boolean hasSeatSince(long index, Identity node) {
+        return membersAt(index).hasSeat(node)
+                || membersByIndex.tailMap(index, false).values().stream().anyMatch(members -> members.hasSeat(node));
+    }
+
+    /** Returns the entries from {@code from} to at most {@code to}. The last entry may exceed {@code maxBytes}. */
+    List<LogEntry> entries(long from, long to, long maxBytes) {
+        List<LogEntry> entries = new ArrayList<>();
+        long bytes = 0;
+        for (long index = from; index <= to && bytes < maxBytes; index++) {
+            LogEntry entry = index >= firstCached ? Objects.requireNonNull(cache.get(index)) : read(index);
+            entries.add(entry);
+            bytes += weight(entry);
+        }
+        return entries;
+    }
+
+    /** Appends an entry in memory, and returns its index. */
+    long append(LogEntry entry) {
+        record(last + 1, entry);
+        cache.put(++last, entry);
+        cachedBytes += weight(entry);
+        return last;
+    }
+
+    /** Makes all entries durable. */
+    void sync() {
+        if (durable == last) {
+            return;
+        }
+        LogEntry[] entries = entries(durable + 1, last, Long.MAX_VALUE).toArray(new LogEntry[0]);
+        if (disk.append(durable + 1, LogEntries.create(entries)) != last) {
+            throw new IllegalStateException("The log did not store the entries up to index " + last + ".");
+        }
+        durable = last;
+        diskBytes = disk.sizeInBytes();
+    }
+
+    /** Drops the oldest durable entries from memory until the cache is within its limit. */
+    void trimCache() {
+        while (cachedBytes > CACHE_BYTES && firstCached <= durable) {
+            uncache(firstCached++);
+        }
+    }
+
+    /** Removes the entry at {@code index} and all later entries. */
+    void deleteFrom(long index) {
+        if (index <= durable) {
+            disk.deleteAllEntriesStartingFrom(index);
+            durable = index - 1;
+        }
+        for (long i = Math.max(index, firstCached); i <= last; i++) {
+            uncache(i);
+        }
+        last = index - 1;
+        firstCached = Math.min(firstCached, index);
+        termsByFirstIndex.tailMap(index, true).clear();
+        membersByIndex.tailMap(index, true).clear();
+    }
+
+    /** Stores the commit index, which lets a restarted node apply its log before a leader is elected. */
+    void rememberCommit(long index) {
+        long storable = Math.min(index, durable);
+        if (storable > disk.commitIndex()) {
+            disk.commitIndex(storable);
+        }
+    }
+
+    /** Removes the entries up to {@code index}, which must be covered by a durable checkpoint. */
+    void compact(long index) {
+        if (index <= base || index > durable) {
+            return;
+        }
+        rememberCommit(index);
+        disk.truncate(index);
+        moveBase(index, termAt(index), membersAt(index));
+    }
+
+    /**
+     * Makes the log consistent with a durable checkpoint at or after the base. The log is kept if it contains the
+     * checkpoint's last entry, because this node may have acknowledged the entries that follow.
+     */
+    void adopt(SnapshotPoint point) {
+        sync();
+        if (contains(point.index(), point.term())) {
+            membersByIndex.put(point.index(), point.members());
+            membersByIndex.putIfAbsent(0L, point.members());
+            return;
+        }
+        try {
+            disk.reinitializeTo(point.index(), new LogEntry(point.term(), null));
+        } catch (Exception e) {
+            throw new IllegalStateException("The log could not be reset to index " + point.index() + ".", e);
+        }
+        cache.clear();
+        cachedBytes = 0;
+        termsByFirstIndex.clear();
+        membersByIndex.clear();
+        last = durable = point.index();
+        firstCached = last + 1;
+        moveBase(point.index(), point.term(), point.members());
+    }
+
+    private void moveBase(long index, long term, Members members) {
+        base = index;
+        diskBytes = disk.sizeInBytes();
+        termsByFirstIndex.headMap(index, false).clear();
+        termsByFirstIndex.put(index, term);
+        membersByIndex.headMap(index, false).clear();
+        membersByIndex.put(index, members);
+        while (firstCached <= index) {
+            uncache(firstCached++);
+        }
+    }
+
+    private Map.Entry<Long, Long> termRun(long index) {
+        return Objects.requireNonNull(termsByFirstIndex.floorEntry(index));
+    }
+
+    private void uncache(long index) {
+        cachedBytes -= weight(Objects.requireNonNull(cache.remove(index)));
+    }
+
+    private void record(long index, LogEntry entry) {
+        if (termAt(index) != entry.term()) {
+            termsByFirstIndex.put(index, entry.term());
+        }
+        if (entry.internal()) {
+            int end = entry.offset() + entry.length();
+            ByteArrayDataInputStream in = new ByteArrayDataInputStream(entry.command(), entry.offset(), entry.length());
+            try {
+                new InternalCommand().readFrom(in);
+            } catch (IOException e) {
+                throw new UncheckedIOException("The log entry at index " + index + " is malformed.", e);
+            }
+            membersByIndex.put(index, Members.fromBytes(Arrays.copyOfRange(entry.command(), in.position(), end)));
+        }
+    }
+
+    private LogEntry read(long index) {
+        LogEntry entry = disk.get(index);
+        if (entry == null) {
+            throw new IllegalStateException("The log has lost the entry at index " + index + ".");
+        }
+        return entry;
+    }
+}

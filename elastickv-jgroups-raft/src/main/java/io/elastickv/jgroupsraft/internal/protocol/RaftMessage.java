@@ -1,0 +1,54 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.util.List;
+import org.jgroups.Address;
+import org.jgroups.protocols.raft.LogEntry;
+
+/**
+ * The content of a protocol message. {@link Wire} maps these records to jgroups-raft's headers. The protocol tolerates
+ * messages that are lost, duplicated, delayed or reordered.
+ *
+ * <p>A <em>round</em> is a counter that the leader sends and a follower echoes. An echo proves that the follower still
+ * accepted the leader after that round began. Round 0 asks for no response.
+ */
+sealed interface RaftMessage {
+
+    /** A message together with its sender. The cluster ID is 0 while the sender's log is empty. */
+    record Received(Address from, Identity sender, long clusterId, long term, RaftMessage body) {}
+
+    /** Carries entries. Without entries, the message is a heartbeat, a probe or a notice of a new commit index. */
+    record Append(long prevIndex, long prevTerm, List<LogEntry> entries, long commitIndex, long round)
+            implements RaftMessage {}
+
+    /**
+     * States that the leader wanted to continue after {@code prevIndex}, but that its log starts after {@code index}.
+     */
+    record SnapshotOffer(long prevIndex, long index, long term, long round) implements RaftMessage {}
+
+    /** States that the follower's log is durable and equal to the leader's log up to {@code index}. */
+    record Accepted(long index, long commitIndex, long round) implements RaftMessage {}
+
+    /** States that the follower cannot continue after {@code prevIndex}, and suggests continuing after {@code hint}. */
+    record Rejected(long prevIndex, long hint, long round) implements RaftMessage {}
+
+    /** Asks for votes. A positive {@code preVote} numbers a trial run that changes nothing on the receiver. */
+    record Poll(long preVote) implements RaftMessage {}
+
+    /** Answers a poll with the end of the voter's log, the voter's members, and whether the voter is able to lead. */
+    record Vote(long preVote, long lastTerm, long lastIndex, Members members, boolean eligible)
+            implements RaftMessage {}
+
+    /** Tells a node that it has won the election, and with which members it starts its term. */
+    record Elected(Address leader, Members members) implements RaftMessage {}
+
+    /** Asks the leader for a read index. */
+    record ReadRequest(long id) implements RaftMessage {}
+
+    /** Answers a read request. The index is {@link #REFUSED} if the sender is not the leader. */
+    record ReadResponse(long id, long index, long clockMillis) implements RaftMessage {
+        static final long REFUSED = -1;
+    }
+
+    /** Asks a follower to start an election at once, because the leader wants to hand over its role. */
+    record TakeOver() implements RaftMessage {}
+}

@@ -1,0 +1,66 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The state that {@link SafeRaft} replicates. All methods except {@link #startingPoint} are called on the protocol's
+ * thread, one at a time, and must not block. If a method throws an exception, the protocol stops.
+ */
+public interface ReplicatedState {
+
+    /**
+     * Returns the position of the durable checkpoint from which the state was restored, or {@link SnapshotPoint#NONE}.
+     * Called once, by the thread that starts the protocol. Delivery begins with the entry after this position.
+     */
+    SnapshotPoint startingPoint();
+
+    /**
+     * Receives the next committed entries, in order and without gaps. The state reports its progress with
+     * {@link SafeRaft#applied}. Delivery pauses while several megabytes have been delivered but not applied.
+     */
+    void committed(List<CommittedEntry> entries);
+
+    /** Reports the index at which a proposal entered the leader's log, before any outcome of the proposal. */
+    default void appended(Object proposal, long index) {}
+
+    /**
+     * Reports that a proposal did not enter the log. The proposal has had no effect and will never have one. After the
+     * protocol has stopped, the proposing thread calls this method.
+     */
+    void notProposed(Object proposal);
+
+    /** Reports that a proposal entered the log, but that this node lost its leadership before the commit. */
+    void outcomeUnknown(Object proposal);
+
+    /** Returns the time that this node, as the leader, reports in a {@link ReadIndex}. */
+    default long leaderClockMillis() {
+        return 0;
+    }
+
+    /** Reports a change of the term, the leader or the members. */
+    void statusChanged(RaftStatus status);
+
+    /**
+     * Writes a checkpoint of everything that was delivered so far, in the background. The protocol calls this method
+     * for jgroups-raft's {@code snapshot} operation and its {@code max_log_size} setting. The state may also write
+     * checkpoints by its own rules, and then calls {@link SafeRaft#compact}.
+     *
+     * @return a future with the index of the checkpoint, completed when the checkpoint is durable
+     */
+    CompletableFuture<Long> checkpoint();
+
+    /**
+     * Fetches the newest checkpoint of another node, makes it durable, and replaces the state with it. No entries are
+     * delivered until the future completes, and only one installation runs at a time. After a success, delivery
+     * continues with the entry after the returned position. After a failure, the old state must be intact, and delivery
+     * continues where it paused. The future must complete even if the other node dies.
+     *
+     * @param source the raft ID of the node that has the checkpoint
+     * @param minIndex the lowest acceptable index, which is higher than that of every delivered entry
+     */
+    CompletableFuture<SnapshotPoint> installSnapshot(String source, long minIndex);
+
+    /** Reports that the protocol has stopped for good because of an error, such as a failed write to the log. */
+    void failed(Throwable cause);
+}

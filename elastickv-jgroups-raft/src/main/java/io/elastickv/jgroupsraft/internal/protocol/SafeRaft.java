@@ -1,0 +1,474 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
+import org.jgroups.Address;
+import org.jgroups.Message;
+import org.jgroups.View;
+import org.jgroups.annotations.MBean;
+import org.jgroups.fork.ForkProtocolStack;
+import org.jgroups.protocols.raft.InternalCommand;
+import org.jgroups.protocols.raft.Log;
+import org.jgroups.protocols.raft.LogEntry;
+import org.jgroups.protocols.raft.RaftHeader;
+import org.jgroups.util.MessageBatch;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * jgroups-raft's RAFT protocol with the overrides that make it safe (ADR 0049). This class connects JGroups and the
+ * {@link ReplicatedState} to {@link Consensus}, which has the rules.
+ *
+ * <p>Set the raft ID and the founding members, call {@link #attach}, and put the protocol above a {@link SafeElection}.
+ * An instance can be started once. After the setup, all methods are thread-safe, and none of Elastickv's own methods
+ * blocks. Futures complete on the protocol's thread, so their callbacks must not block either.
+ */
+@MBean(description = "The RAFT protocol of jgroups-raft, with Elastickv's safety fixes")
+public final class SafeRaft extends GuardedRaft {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SafeRaft.class);
+
+    static {
+        SafeHeader.register();
+    }
+
+    private final StepRunner steps = new StepRunner();
+    private final AtomicBoolean reportedBadMessage = new AtomicBoolean();
+    private volatile Observation observed = Observation.NONE;
+    private @Nullable ReplicatedState state;
+    private long storageId;
+    private Timing timing = Timing.DEFAULT;
+    private LongSupplier nanoClock = System::nanoTime;
+    private Random random = new Random();
+    private BooleanSupplier foundingCondition = () -> true;
+    private boolean manual;
+    private ThreadFactory threads = task -> {
+        Thread thread = new Thread(task, "elastickv-raft-" + raft_id);
+        thread.setDaemon(true);
+        return thread;
+    };
+
+    /** Creates the protocol, which has the ID and the name of RAFT. */
+    public SafeRaft() {}
+
+    /**
+     * Sets the log and the state.
+     *
+     * @param openLog a log whose writes are durable when they return, and which throws an exception if they fail. The
+     *     caller closes the log after the protocol has stopped.
+     * @param directoryId a random number other than 0 that is created and lost together with the log
+     */
+    public SafeRaft attach(Log openLog, long directoryId, ReplicatedState replicated) {
+        if (directoryId == Members.VACANT) {
+            throw new IllegalArgumentException("The ID of the data directory must not be 0.");
+        }
+        log_impl = openLog;
+        storageId = directoryId;
+        state = replicated;
+        return this;
+    }
+
+    /** Sets the heartbeat interval and the election timeout. The defaults are 100 ms and 1 s. */
+    public SafeRaft timing(Duration heartbeat, Duration electionTimeout) {
+        timing = new Timing(heartbeat.toNanos(), electionTimeout.toNanos());
+        return this;
+    }
+
+    /**
+     * Sets a condition for founding a new cluster. While the condition is false, a node with an empty log takes no part
+     * in the first election. The condition is checked on the protocol's thread and must not block.
+     */
+    public SafeRaft mayFound(BooleanSupplier condition) {
+        foundingCondition = condition;
+        return this;
+    }
+
+    /** Sets the factory for the protocol's only thread. */
+    public SafeRaft threadFactory(ThreadFactory factory) {
+        threads = factory;
+        return this;
+    }
+
+    /** Sets the monotonic clock and the source of random delays. */
+    public SafeRaft clock(LongSupplier nanos, Random randomness) {
+        nanoClock = nanos;
+        random = randomness;
+        return this;
+    }
+
+    /**
+     * Makes the protocol run without a thread. Messages and calls then wait until {@link #step} is called. With
+     * {@code synchronous(true)}, there is no thread either, and each message or call runs a step at once.
+     */
+    public SafeRaft manual(boolean withoutThread) {
+        manual = withoutThread;
+        return this;
+    }
+
+    /** Handles all waiting messages and calls as one batch, and runs the timers that are due. */
+    public void step() {
+        steps.step();
+        while (synchronous && isStarted() && steps.queueSize() > 0 && !steps.isInStep() && !steps.hasEnded()) {
+            steps.step();
+        }
+    }
+
+    @Override
+    public void init() throws Exception {
+        Objects.requireNonNull(raft_id, "The raft ID is not set.");
+        // RAFT.init() registers an address generator, which a fork would add to the application's main channel.
+        if (!(stack instanceof ForkProtocolStack)) {
+            super.init();
+        }
+    }
+
+    @Override
+    public void start() {
+        SafeElection election = findProtocol(SafeElection.class, this, true);
+        if (state == null || election == null || members().isEmpty()) {
+            throw new IllegalStateException("SafeRaft needs a log, a state, members, and SafeElection below it.");
+        }
+        if (isStarted() || steps.hasEnded()) {
+            throw new IllegalStateException("The channel of a node cannot be reconnected. Start a new node instead.");
+        }
+        raft_state.reload();
+        Consensus consensus = new Consensus(this, election, new Identity(raft_id, storageId), timing, random, state);
+        storeTerm(consensus.term());
+        markStarted();
+        publish(consensus.status());
+        observed = Observation.of(consensus);
+        execute(() -> consensus.state.statusChanged(status()));
+        steps.start(consensus, nanoClock, manual || synchronous ? null : threads);
+    }
+
+    /** Ends the protocol's thread, and fails all waiting requests. The log stays open. */
+    @Override
+    public void stop() {
+        steps.stop();
+    }
+
+    /**
+     * Appends a command if this node is the leader of {@code term}. Commands enter the log in the order of the calls.
+     * The state receives {@code proposal} exactly once as an outcome: in a {@link CommittedEntry}, in
+     * {@link ReplicatedState#notProposed} or in {@link ReplicatedState#outcomeUnknown}. The protocol takes ownership of
+     * {@code command}, and the caller limits the bytes that are in flight.
+     */
+    public void propose(long term, byte[] command, Object proposal) {
+        ReplicatedState replicated = Objects.requireNonNull(state);
+        Objects.requireNonNull(command);
+        submit(consensus -> consensus.propose(term, command, proposal), () -> replicated.notProposed(proposal));
+    }
+
+    /**
+     * Starts a linearizable read on any node. The caller may read once its state has applied the returned index. The
+     * future fails with {@link NotLeaderException} if no leader confirms the read.
+     */
+    public CompletableFuture<ReadIndex> readIndex() {
+        CompletableFuture<ReadIndex> result = new CompletableFuture<>();
+        execute(result, consensus -> consensus.read(result));
+        return result;
+    }
+
+    /** Reports that the state has applied all entries up to {@code index}. */
+    public void applied(long index) {
+        Consensus consensus = steps.consensus();
+        if (consensus != null && consensus.delivery.applied(index)) {
+            execute(() -> {});
+        }
+    }
+
+    /** Removes the entries that a durable checkpoint covers, as soon as no responding follower needs them. */
+    public void compact(long checkpointIndex) {
+        compact(checkpointIndex, false);
+    }
+
+    /** Removes the entries that a durable checkpoint covers, optionally even if followers still need them. */
+    public void compact(long checkpointIndex, boolean ignoreFollowers) {
+        submit(consensus -> consensus.snapshots.compact(checkpointIndex, ignoreFollowers), () -> {});
+    }
+
+    /**
+     * Hands the leadership to a member, or to the most up-to-date member if {@code target} is null. The future
+     * completes when this node knows the new leader. It fails with {@link NotLeaderException} if this node does not
+     * lead, and with another {@link IllegalStateException} if the member does not take over.
+     */
+    public CompletableFuture<Void> transferLeadership(@Nullable String target) {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        execute(result, consensus -> {
+            Leadership leadership = leadershipOrFail(consensus, result);
+            if (leadership != null) {
+                consensus.handOver.start(leadership, target, result);
+            }
+        });
+        return result;
+    }
+
+    /** Stops the protocol for good, for example because the state could not apply an entry. */
+    public void fail(Throwable cause) {
+        execute(() -> steps.fail(cause));
+    }
+
+    /** Returns the error that stopped the protocol, or null. */
+    public @Nullable Throwable failure() {
+        return steps.failure();
+    }
+
+    /** Returns the progress of the other nodes if this node is the leader, and otherwise an empty list. */
+    public List<FollowerProgress> followers() {
+        return observed.followers();
+    }
+
+    /** Returns an explanation for operators of why this node knows no leader, or null if it knows one. */
+    public @Nullable String electionProblem() {
+        return observed.electionProblem();
+    }
+
+    /** Returns the address of a node that has sent this node a message and is in the view, or null. */
+    public @Nullable Address addressOf(String raftId) {
+        return observed.addresses().get(raftId);
+    }
+
+    /** Returns the index of the oldest entry that this node can send to a follower. */
+    public long firstIndex() {
+        return observed.base() + 1;
+    }
+
+    @Override
+    public long lastAppended() {
+        return observed.lastIndex();
+    }
+
+    @Override
+    public long commitIndex() {
+        return observed.commitIndex();
+    }
+
+    /** Returns the coordinator to which this node has sent its vote in this term and since its start, or null. */
+    @Override
+    public @Nullable Address votedFor() {
+        return observed.votedFor();
+    }
+
+    @Override
+    public long currentLogSize() {
+        return observed.logBytes();
+    }
+
+    @Override
+    public long logSizeInBytes() {
+        return observed.logBytes();
+    }
+
+    @Override
+    public long logSize() {
+        Observation now = observed;
+        return now.lastIndex() - now.base();
+    }
+
+    @Override
+    public int requestTableSize() {
+        Observation now = observed;
+        return status().leading() ? (int) (now.lastIndex() - now.commitIndex()) : 0;
+    }
+
+    @Override
+    public int processingQueueSize() {
+        return steps.queueSize();
+    }
+
+    @Override
+    public String dumpCommitTable() {
+        return status().leading() ? followers().stream().map(f -> "\n" + f).collect(Collectors.joining()) : "n/a";
+    }
+
+    @Override
+    public String dumpLog(long count) {
+        StringBuilder text = new StringBuilder();
+        long last = lastAppended();
+        // Each entry is read separately, so that a long dump does not stop the protocol.
+        for (long index = Math.max(firstIndex(), last - count); index <= last; index++) {
+            long wanted = index;
+            text.append(steps.betweenSteps(() -> wanted < firstIndex() || wanted > lastAppended()
+                    ? ""
+                    : "index=" + wanted + ", " + log_impl.get(wanted) + "\n"));
+        }
+        return text.toString();
+    }
+
+    @Override
+    public void logEntries(ObjLongConsumer<LogEntry> consumer) {
+        steps.betweenSteps(() -> {
+            log_impl.forEach(consumer);
+            return this;
+        });
+    }
+
+    /** Makes a leader send a heartbeat to every node, which also repairs the loss of entries. */
+    @Override
+    public void flushCommitTable() {
+        submit(
+                consensus -> {
+                    Leadership leadership = consensus.leadership();
+                    if (leadership != null) {
+                        leadership.peers().forEach(Peer::heartbeatNow);
+                    }
+                },
+                () -> {});
+    }
+
+    @Override
+    public void flushCommitTable(Address member) {
+        flushCommitTable();
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshotAsync() {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        execute(result, consensus -> consensus.snapshots.checkpoint(result));
+        return result;
+    }
+
+    /**
+     * Adds or removes a member for {@code addServer}, {@code removeServer} and REDIRECT. A node is added once it runs
+     * as a learner and has caught up. The future fails with {@link NotLeaderException}, with
+     * {@link OutcomeUnknownException}, or with an {@link IllegalStateException} that explains a refusal. Canceling the
+     * future withdraws a change that has not begun.
+     */
+    @Override
+    protected CompletableFuture<byte[]> changeMembers(String name, InternalCommand.Type type) {
+        if (!dynamic_view_changes) {
+            throw new IllegalStateException("Member changes are switched off. Set dynamic_view_changes to true.");
+        }
+        Objects.requireNonNull(name, "The name of the member is missing.");
+        CompletableFuture<byte[]> result = new CompletableFuture<>();
+        execute(result, consensus -> {
+            Leadership leadership = leadershipOrFail(consensus, result);
+            if (leadership != null) {
+                leadership.changes.request(type, name, result);
+            }
+        });
+        return result;
+    }
+
+    @Override
+    public void handleView(View newView) {
+        view = newView;
+        submit(consensus -> consensus.viewChanged(newView.getMembers()), () -> {});
+    }
+
+    @Override
+    public @Nullable Object up(Message message) {
+        RaftHeader header = message.getHeader(id);
+        if (header == null) {
+            return up_prot.up(message);
+        }
+        handleUpRequest(message, header);
+        return null;
+    }
+
+    @Override
+    public void up(MessageBatch batch) {
+        for (Iterator<Message> messages = batch.iterator(); messages.hasNext(); ) {
+            Message message = messages.next();
+            RaftHeader header = message.getHeader(id);
+            if (header != null) {
+                messages.remove();
+                handleUpRequest(message, header);
+            }
+        }
+        if (!batch.isEmpty()) {
+            up_prot.up(batch);
+        }
+    }
+
+    /** Queues a message of RAFT or ELECTION. A full queue drops the message instead of blocking JGroups' thread. */
+    @Override
+    public void handleUpRequest(Message message, RaftHeader header) {
+        Received received;
+        try {
+            received = Wire.decode(message);
+        } catch (RuntimeException e) {
+            if (reportedBadMessage.compareAndSet(false, true)) {
+                LOG.warn("Node {} ignores a Raft message from {}: {}", raft_id, message.getSrc(), e.toString());
+            }
+            return;
+        }
+        if (steps.queueSize() < processing_queue_max_size) {
+            submit(consensus -> consensus.receive(received), () -> {});
+        }
+    }
+
+    @Override
+    void stepDown() {
+        submit(Consensus::forgetLeader, () -> {});
+    }
+
+    void startElection() {
+        submit(consensus -> consensus.voting.startElection(), () -> {});
+    }
+
+    boolean allowsFounding() {
+        return foundingCondition.getAsBoolean();
+    }
+
+    boolean isCoordinating() {
+        return observed.coordinating();
+    }
+
+    void send(Message message) {
+        try {
+            down_prot.down(message);
+        } catch (RuntimeException e) {
+            LOG.debug("Node {} could not send a message to {}, which counts as lost.", raft_id, message.getDest(), e);
+        }
+    }
+
+    /** Runs a task in the next step, unless the protocol has ended. */
+    void execute(Runnable task) {
+        submit(consensus -> task.run(), () -> {});
+    }
+
+    /** Runs a task in the next step, or fails {@code result} if the protocol has ended. */
+    void execute(CompletableFuture<?> result, Consumer<Consensus> task) {
+        submit(task, () -> result.completeExceptionally(new NotLeaderException("Node " + raft_id + " has stopped.")));
+    }
+
+    private void submit(Consumer<Consensus> task, Runnable refusal) {
+        steps.submit(task, refusal);
+        if (synchronous) {
+            step();
+        }
+    }
+
+    private @Nullable Leadership leadershipOrFail(Consensus consensus, CompletableFuture<?> result) {
+        if (consensus.leadership() == null) {
+            result.completeExceptionally(new NotLeaderException("Node " + raft_id + " is not the leader. The leader is "
+                    + Objects.requireNonNullElse(consensus.leaderName(), "unknown") + "."));
+        }
+        return consensus.leadership();
+    }
+
+    /** Tells other threads and the state what has changed. */
+    void publish(Consensus consensus) {
+        observed = Observation.of(consensus);
+        last_appended = observed.lastIndex();
+        commit_index = observed.commitIndex();
+        curr_log_size = observed.logBytes();
+        if (publish(consensus.status())) {
+            consensus.state.statusChanged(status());
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the log consistent with the state's checkpoints. The state writes, transfers and installs checkpoints in the
+ * background. The log changes only after a checkpoint is durable, so a crash at any point leaves either the old state
+ * or a checkpoint that {@link RaftLog} adopts at the next start.
+ */
+final class Snapshots {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
+
+    /** The size beyond which the leader no longer keeps entries for followers that lag behind a checkpoint. */
+    private static final long MAX_RETAINED_BYTES = 1L << 30;
+
+    /** How many election timeouts the leader keeps entries for a follower that is in the view but silent. */
+    private static final int PATIENCE = 10;
+
+    private final Consensus node;
+    private final RaftLog log;
+    private boolean installing;
+    private long nextInstallAt;
+    private boolean checkpointingForSize;
+    private long nextCheckAt;
+    private long sizeAfterCheckpoint;
+    private long checkpointIndex;
+
+    Snapshots(Consensus node) {
+        this.node = node;
+        this.log = node.log;
+    }
+
+    /** Starts to install the checkpoint of another node, unless an installation is running or has just failed. */
+    void install(String source, long minIndex) {
+        if (installing || node.now() < nextInstallAt) {
+            return;
+        }
+        installing = true;
+        node.delivery.pause();
+        CompletableFuture<?> unused = node.state
+                .installSnapshot(source, minIndex)
+                .whenComplete((point, error) -> node.raft.execute(() -> installed(source, point, error)));
+    }
+
+    private void installed(String source, @Nullable SnapshotPoint point, @Nullable Throwable error) {
+        installing = false;
+        if (point == null) {
+            LOG.warn(
+                    "Node {} could not install the snapshot of node {}, and will try again: {}",
+                    node.self.name(),
+                    source,
+                    String.valueOf(error));
+            nextInstallAt = node.now() + node.timing.electionNanos() / 2;
+            node.delivery.resumeAfter(0);
+            return;
+        }
+        if (point.index() < Math.max(node.delivery.delivered(), log.base())) {
+            throw new IllegalStateException("The installed snapshot at index " + point.index() + " is too old.");
+        }
+        node.advanceTerm(point.term());
+        if (!log.contains(point.index(), point.term())) {
+            // Votes, acknowledgements and leadership all refer to the log that is about to be discarded.
+            node.forgetLeader();
+            node.following.reset();
+            node.voting.withdrawCandidacy();
+        }
+        log.adopt(point);
+        node.commitTo(point.index());
+        node.delivery.resumeAfter(point.index());
+        node.raft.countSnapshotReceived();
+        compact(point.index(), false);
+    }
+
+    /** Lets the state write a checkpoint, and then compacts the log. */
+    void checkpoint(CompletableFuture<Void> result) {
+        CompletableFuture<?> unused = node.state.checkpoint().whenComplete((index, error) -> {
+            if (error != null) {
+                result.completeExceptionally(error);
+            } else {
+                node.raft.execute(result, consensus -> {
+                    compact(index, false);
+                    result.complete(null);
+                });
+            }
+        });
+    }
+
+    /** Removes entries up to a durable checkpoint. Entries that a follower still needs are removed later. */
+    void compact(long index, boolean ignoreFollowers) {
+        long covered = Math.min(index, node.delivery.delivered());
+        if (covered > checkpointIndex) {
+            checkpointIndex = covered;
+            node.raft.countSnapshot();
+        }
+        // An installation may return a checkpoint at the index that was asked for, which the log must still reach.
+        if (!installing) {
+            log.compact(ignoreFollowers ? covered : Math.min(covered, neededAfter()));
+        }
+        sizeAfterCheckpoint = log.sizeInBytes();
+    }
+
+    void tick() {
+        if (node.now() < nextCheckAt) {
+            return;
+        }
+        nextCheckAt = node.now() + node.timing.heartbeatNanos();
+        String leader = node.leaderName();
+        if (node.delivery.hasGap() && leader != null) {
+            install(leader, log.base());
+        }
+        if (log.base() < checkpointIndex && neededAfter() >= checkpointIndex) {
+            compact(checkpointIndex, false);
+        }
+        if (!checkpointingForSize
+                && !installing
+                && node.delivery.delivered() > checkpointIndex
+                && log.sizeInBytes() - sizeAfterCheckpoint >= node.raft.maxLogSize()) {
+            checkpointingForSize = true;
+            CompletableFuture<Void> done = new CompletableFuture<>();
+            CompletableFuture<?> unused = done.whenComplete((ignored, error) -> node.raft.execute(() -> {
+                checkpointingForSize = false;
+                sizeAfterCheckpoint = log.sizeInBytes();
+            }));
+            checkpoint(done);
+        }
+    }
+
+    /** Returns the index after which some follower needs the log, including a follower that fetches a snapshot. */
+    private long neededAfter() {
+        long index = Long.MAX_VALUE;
+        Leadership leadership = node.leadership();
+        if (leadership != null && log.sizeInBytes() < MAX_RETAINED_BYTES) {
+            for (Peer peer : leadership.peers()) {
+                if (peer.identity() != null && peer.silentNanos() <= PATIENCE * node.timing.electionNanos()) {
+                    index = Math.min(index, peer.neededAfter());
+                }
+            }
+        }
+        return index;
+    }
+}
