@@ -1,0 +1,209 @@
+package io.elastickv.jgroupsraft.internal.replica;
+
+import static io.elastickv.jgroupsraft.internal.replica.JGroupsReplica.GROUP_ID;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.files.FileErrors;
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.jgroupsraft.internal.protocol.ReplicatedState;
+import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
+import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The node's only shard, which owns all slots. It consists of the state machine, the replica, and the components that
+ * write checkpoints and transfer them to other nodes. Thread-safe.
+ */
+public final class JGroupsShard implements LocalShard, AutoCloseable {
+
+    /** The ownership epoch of the shard, which never changes because slots never move. */
+    public static final long EPOCH = 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(JGroupsShard.class);
+
+    private final NodeThreads threads;
+    private final CheckpointMetrics figures = new CheckpointMetrics();
+    private final ShardCheckpoints checkpoints;
+    private final Checkpointer checkpointer;
+    private final SnapshotServer server;
+    private final JGroupsReplica replica;
+    private final ShardEndpoint endpoint;
+
+    private JGroupsShard(
+            ReplicaContext context, ShardStateMachine machine, CheckpointDirectory directory, SnapshotPoint start) {
+        NodeConfig.Storage storage = context.config().storage();
+        DutyCycle pace = DutyCycle.steady();
+        this.threads = context.threads();
+        this.checkpoints = new ShardCheckpoints(
+                GROUP_ID,
+                machine,
+                directory,
+                new SnapshotFetcher(context.rpc()::call, threads::after, System::nanoTime),
+                threads.background(),
+                storage.checkpoints().retained(),
+                pace,
+                figures,
+                System::nanoTime);
+        this.checkpointer = new Checkpointer(
+                context.log(),
+                () -> List.of(replica()),
+                storage.checkpoints(),
+                pace,
+                threads.background(),
+                () -> threads.control(this::poll),
+                System::nanoTime);
+        this.server = new SnapshotServer(
+                group -> group == GROUP_ID ? checkpoints : null,
+                checkpointer::request,
+                threads.serving(),
+                threads::after,
+                System::nanoTime,
+                storage.snapshotBytesPerSecond(),
+                figures);
+        this.replica = new JGroupsReplica(context, machine, start, checkpoints, () -> checkpointer.request(GROUP_ID));
+        this.endpoint = new ShardEndpoint(replica, machine, threads.readers());
+        server.register(context.rpc()::register);
+    }
+
+    /**
+     * Restores the state from the newest usable checkpoint, and registers the RPC handlers that serve snapshots. This
+     * method blocks while it reads the checkpoint. The protocol delivers the later log entries after it has started.
+     *
+     * @throws IllegalStateException if a problem on this machine prevents reading the checkpoints
+     */
+    public static JGroupsShard recover(ReplicaContext context) {
+        ShardStateMachine machine = ShardStateMachine.create(
+                GROUP_ID,
+                EPOCH,
+                SlotRanges.of(0, KeySlot.COUNT - 1),
+                context.config().engine(),
+                StorageOptions.DEFAULTS);
+        boolean recovered = false;
+        try {
+            CheckpointDirectory directory = CheckpointDirectory.open(context.files(), context.checkpoints(), GROUP_ID);
+            long firstIndex = JGroupsReplica.firstIndex(context.log().group(GROUP_ID));
+            JGroupsShard shard = new JGroupsShard(context, machine, directory, load(directory, firstIndex, machine));
+            recovered = true;
+            return shard;
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "the checkpoints in " + context.checkpoints() + " cannot be read: " + e.getMessage(), e);
+        } finally {
+            if (!recovered) {
+                machine.close();
+            }
+        }
+    }
+
+    /** Loads the newest readable checkpoint from which the log continues without a gap, and returns its position. */
+    private static SnapshotPoint load(CheckpointDirectory directory, long firstIndex, ShardStateMachine machine) {
+        List<String> problems = new ArrayList<>(directory.damaged());
+        for (CheckpointManifest manifest : directory.manifests()) {
+            SnapshotPoint point = CheckpointPosition.of(manifest);
+            if (point.index() < firstIndex - 1) {
+                problems.add("the checkpoint as of entry " + point.index() + " is older than the log");
+                continue;
+            }
+            try {
+                machine.install(machine.load(directory, manifest), Runnable::run);
+                return point;
+            } catch (IOException | RuntimeException e) {
+                Optional<String> advice = FileErrors.advice(e);
+                if (advice.isPresent()) {
+                    // The checkpoint is not damaged, so the replica must not continue as if it had lost its state.
+                    throw new IllegalStateException(
+                            "a checkpoint cannot be read: " + e.getMessage() + ". " + advice.get() + ".", e);
+                }
+                LOG.warn("the checkpoint as of entry {} cannot be used: {}", point.index(), e.getMessage());
+                problems.add(String.valueOf(e.getMessage()));
+            }
+        }
+        if (firstIndex > 1) {
+            LOG.warn(
+                    "the log begins at entry {}, and the earlier data must be fetched from another member: {}",
+                    firstIndex,
+                    problems.isEmpty() ? "there is no checkpoint" : String.join("; ", problems));
+        }
+        return SnapshotPoint.NONE;
+    }
+
+    /**
+     * Connects the replica to its protocol and schedules the checkpoints. Must be called before the protocol starts.
+     * The caller attaches {@link #state()} to the protocol, and starts the node's periodic tasks.
+     */
+    public void start(SafeRaft raft) {
+        replica.start(raft);
+        threads.every(NodeCheckpoints.POLL_MILLIS, this::poll);
+    }
+
+    private void poll() {
+        checkpointer.poll();
+        server.expireLeases();
+    }
+
+    /** Returns the state that the node attaches to the protocol. */
+    public ReplicatedState state() {
+        return replica.state();
+    }
+
+    /** Returns the replica. */
+    public JGroupsReplica replica() {
+        return replica;
+    }
+
+    @Override
+    public ShardEndpoint endpoint() {
+        return endpoint;
+    }
+
+    /** Returns the checkpoint files and their readers. The indexes that this object uses are command indexes. */
+    public ShardCheckpoints checkpoints() {
+        return checkpoints;
+    }
+
+    /** Returns the counters of checkpoints and snapshot transfers. */
+    public CheckpointMetrics figures() {
+        return figures;
+    }
+
+    /** Prevents checkpoints while {@code byOthers} reports that a backup is using the state of the given group. */
+    public void excludeCheckpointsWhile(IntPredicate byOthers) {
+        checkpointer.excludeWhile(byOthers);
+    }
+
+    /** Stops the replica and completes its pending requests. Must be called before the event loop is closed. */
+    public void stop() {
+        checkpointer.close();
+        loop().executeUnlessEnded(replica::stop);
+    }
+
+    /** Aborts a checkpoint in progress and frees the state. Must be called after the event loop has ended. */
+    @Override
+    public void close() {
+        checkpointer.close();
+        stateMachine().endCapture("the node is closing");
+        checkpoints.close();
+        stateMachine().close();
+    }
+}

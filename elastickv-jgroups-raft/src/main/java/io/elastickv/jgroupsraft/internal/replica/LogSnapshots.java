@@ -1,0 +1,185 @@
+package io.elastickv.jgroupsraft.internal.replica;
+
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.raft.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * Presents the replica's checkpoints by log index. The files, and the nodes that transfer them, identify a checkpoint
+ * by its command index (see {@link Applier}).
+ */
+final class LogSnapshots implements GroupSnapshots {
+
+    private final ShardCheckpoints files;
+    private final ShardStateMachine machine;
+    private final Applier applier;
+
+    /** The log indexes by command index, also for the deleted checkpoints that another node may still be reading. */
+    private final ConcurrentNavigableMap<Long, Long> logIndexes = new ConcurrentSkipListMap<>();
+
+    /** The command index of the newest fetched snapshot that was too old for the protocol. */
+    private volatile long rejectedCommandIndex;
+
+    LogSnapshots(ShardCheckpoints files, ShardStateMachine machine, Applier applier) {
+        this.files = files;
+        this.machine = machine;
+        this.applier = applier;
+    }
+
+    /** Returns the stored checkpoints, newest first. Thread-safe. */
+    List<Snapshot> stored() {
+        return files.directory().manifests().stream().map(this::describe).toList();
+    }
+
+    private Snapshot describe(CheckpointManifest manifest) {
+        long logIndex = CheckpointPosition.of(manifest).index();
+        logIndexes.put(manifest.index(), logIndex);
+        return new Snapshot(logIndex, manifest.term(), manifest.totalBytes(), manifest.keys());
+    }
+
+    /** Forgets the checkpoints before {@code logIndex}, which no longer delay the compaction of the log. */
+    void compacted(long logIndex) {
+        logIndexes.values().removeIf(index -> index < logIndex);
+    }
+
+    @Override
+    public Capture capture(long index, long term, Configuration configuration) {
+        long commandIndex = machine.appliedIndex();
+        Capture capture = files.capture(commandIndex, term, CheckpointPosition.encode(index, applier.members()));
+        logIndexes.put(commandIndex, index);
+        return new Capture() {
+            @Override
+            public List<Snapshot> write() {
+                capture.write();
+                return stored();
+            }
+
+            @Override
+            public void close() {
+                capture.close();
+            }
+        };
+    }
+
+    @Override
+    public long liveBytes() {
+        return files.liveBytes();
+    }
+
+    @Override
+    public void shareNoFiles() {
+        files.shareNoFiles();
+    }
+
+    @Override
+    public List<Snapshot> keepOnly(Snapshot newest) {
+        for (CheckpointManifest manifest : files.directory().manifests()) {
+            if (describe(manifest).equals(newest)) {
+                files.keepOnly(ShardCheckpoints.snapshot(manifest));
+            }
+        }
+        return stored();
+    }
+
+    @Override
+    public void fetch(String node, long leastIndex, FetchCallback callback) {
+        // The command index that corresponds to leastIndex is unknown, but it cannot be lower than these values.
+        long leastCommandIndex = Math.max(leastIndex, Math.max(machine.appliedIndex(), rejectedCommandIndex) + 1);
+        files.fetch(node, leastCommandIndex, new FetchCallback() {
+            @Override
+            public void fetched(Incoming incoming) {
+                Fetched fetched;
+                try {
+                    fetched = locate(incoming, leastIndex);
+                } catch (IOException | RuntimeException e) {
+                    incoming.close();
+                    callback.failed(e);
+                    return;
+                }
+                callback.fetched(fetched);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                callback.failed(cause);
+            }
+        });
+    }
+
+    private Fetched locate(Incoming incoming, long leastIndex) throws IOException {
+        long commandIndex = incoming.snapshot().index();
+        CheckpointManifest manifest = files.directory().manifests().stream()
+                .filter(stored -> stored.index() == commandIndex)
+                .findFirst()
+                .orElseThrow(() -> new IOException("the fetched snapshot has been deleted"));
+        SnapshotPoint point = CheckpointPosition.of(manifest);
+        if (point.index() < leastIndex) {
+            rejectedCommandIndex = commandIndex;
+            throw new IOException(
+                    "the snapshot ends at log entry " + point.index() + ", but entry " + leastIndex + " is needed");
+        }
+        return new Fetched(incoming, point, describe(manifest));
+    }
+
+    /** A fetched snapshot together with its position in the log. */
+    private final class Fetched implements Incoming {
+        private final Incoming incoming;
+        private final SnapshotPoint point;
+        private final Snapshot snapshot;
+
+        Fetched(Incoming incoming, SnapshotPoint point, Snapshot snapshot) {
+            this.incoming = incoming;
+            this.point = point;
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return snapshot;
+        }
+
+        @Override
+        public Configuration configuration() {
+            return new Configuration(point.index(), point.members().names(), List.of());
+        }
+
+        @Override
+        public void install() {
+            incoming.install();
+            applier.installed(point, machine.appliedIndex());
+        }
+
+        @Override
+        public void close() {
+            incoming.close();
+        }
+    }
+
+    @Override
+    public void cancelFetch() {
+        files.cancelFetch();
+    }
+
+    @Override
+    public long pinnedIndex() {
+        long commandIndex = files.pinnedIndex();
+        if (commandIndex == Long.MAX_VALUE) {
+            return Long.MAX_VALUE;
+        }
+        Map.Entry<Long, Long> pinned = logIndexes.floorEntry(commandIndex);
+        return pinned == null ? 0 : pinned.getValue();
+    }
+
+    @Override
+    public void follows(String node) {
+        files.follows(node);
+    }
+}

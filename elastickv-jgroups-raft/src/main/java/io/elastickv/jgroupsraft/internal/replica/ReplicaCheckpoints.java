@@ -1,0 +1,187 @@
+package io.elastickv.jgroupsraft.internal.replica;
+
+import io.elastickv.embedded.internal.raft.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.GroupCheckpoints;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.Effects.FetchSnapshot;
+import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the protocol's requests to write a checkpoint or to install a snapshot, and decides how far the log may
+ * be compacted. All indexes are log indexes. This class is used only on the event loop.
+ */
+final class ReplicaCheckpoints {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheckpoints.class);
+
+    private record Request(long index, CompletableFuture<Long> written) {}
+
+    private record Installation(long minIndex, CompletableFuture<SnapshotPoint> installed) {}
+
+    private final GroupCheckpoints checkpoints;
+    private final LogSnapshots snapshots;
+    private final Applier applier;
+    private final Runnable scheduleCheckpoint;
+    private final ArrayDeque<Request> requests = new ArrayDeque<>();
+    private @Nullable Installation installation;
+
+    /**
+     * Creates an instance.
+     *
+     * @param scheduleCheckpoint asks the node to call {@link #write} as soon as no backup is using the state
+     */
+    ReplicaCheckpoints(
+            GroupCheckpoints checkpoints, LogSnapshots snapshots, Applier applier, Runnable scheduleCheckpoint) {
+        this.checkpoints = checkpoints;
+        this.snapshots = snapshots;
+        this.applier = applier;
+        this.scheduleCheckpoint = scheduleCheckpoint;
+    }
+
+    /** Repeats the request for a checkpoint, and reports a failed fetch once its retry delay has elapsed. */
+    void tick(long nowNanos) {
+        Request oldest = requests.peek();
+        if (oldest != null && oldest.index <= applier.index()) {
+            scheduleCheckpoint.run();
+        }
+        if (checkpoints.retryDue(nowNanos)) {
+            failInstallation(new IOException("the snapshot could not be fetched or installed"));
+        }
+    }
+
+    /** Completes {@code written} when a checkpoint contains all entries that have been received so far. */
+    void request(CompletableFuture<Long> written) {
+        if (applier.receivedIndex() == 0) {
+            written.complete(0L);
+        } else {
+            requests.add(new Request(applier.receivedIndex(), written));
+        }
+    }
+
+    /** Writes a checkpoint of the applied entries on the {@code background} executor. */
+    void write(Configuration configuration, Executor background, CheckpointCallback callback) {
+        checkpoints.save(applier.index(), applier.term(), configuration, background, new CheckpointCallback() {
+            @Override
+            public void saved(Snapshot snapshot) {
+                if (isRequested(snapshot)) {
+                    // jgroups-raft's snapshot operation empties the log, which makes the older checkpoints useless.
+                    checkpoints.keepOnlyNewest(background, answeringRequests(callback));
+                } else {
+                    callback.saved(snapshot);
+                }
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                answeringRequests(callback).failed(cause);
+            }
+        });
+    }
+
+    private boolean isRequested(Snapshot snapshot) {
+        Request oldest = requests.peek();
+        return oldest != null && oldest.index <= snapshot.index();
+    }
+
+    private CheckpointCallback answeringRequests(CheckpointCallback callback) {
+        return new CheckpointCallback() {
+            @Override
+            public void saved(Snapshot snapshot) {
+                callback.saved(snapshot);
+                while (isRequested(snapshot)) {
+                    requests.remove().written.complete(snapshot.index());
+                }
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                callback.failed(cause);
+                failRequests(cause);
+            }
+        };
+    }
+
+    /**
+     * Returns the index up to which the log may be compacted, or 0. The log normally reaches back to the oldest of at
+     * least two checkpoints, so that the replica can recover if the newest checkpoint is damaged.
+     *
+     * @param newestSuffices whether the log may be compacted up to the newest checkpoint although that checkpoint has
+     *     not been verified
+     */
+    long compactionIndex(boolean newestSuffices) {
+        List<Snapshot> kept = checkpoints.kept();
+        if (kept.isEmpty()) {
+            return 0;
+        }
+        Snapshot newest = kept.get(0);
+        long index = kept.size() > 1 ? kept.get(kept.size() - 1).index() : 0;
+        if (checkpoints.isVerified(newest) || (newestSuffices && newest.index() == applier.receivedIndex())) {
+            index = newest.index();
+        }
+        return index <= Math.min(applier.index(), snapshots.pinnedIndex()) ? index : 0;
+    }
+
+    /** Starts to fetch a snapshot that contains at least the entry at {@code minIndex}. */
+    void fetch(String source, long minIndex, CompletableFuture<SnapshotPoint> installed) {
+        failInstallation(new IOException("another snapshot has been requested"));
+        installation = new Installation(minIndex, installed);
+        checkpoints.fetch(new FetchSnapshot(source, minIndex));
+    }
+
+    /** Replaces the state with a fetched snapshot, if there is one and the received entries have been applied. */
+    void installIfFetched() {
+        Incoming incoming = applier.hasWork() ? null : checkpoints.takeIncoming();
+        if (incoming == null) {
+            return;
+        }
+        try (incoming) {
+            Installation wanted = installation;
+            Snapshot snapshot = incoming.snapshot();
+            if (wanted == null || snapshot.index() < wanted.minIndex) {
+                failInstallation(new IOException("the fetched snapshot is too old"));
+                return;
+            }
+            try {
+                incoming.install();
+            } catch (RuntimeException e) {
+                LOG.warn("the snapshot at index {} cannot be installed and will be fetched again", snapshot.index(), e);
+                checkpoints.retryLater();
+                return;
+            }
+            checkpoints.installed(snapshot);
+            installation = null;
+            wanted.installed.complete(new SnapshotPoint(applier.index(), applier.term(), applier.members()));
+        }
+    }
+
+    private void failInstallation(Throwable cause) {
+        Installation failed = installation;
+        installation = null;
+        if (failed != null) {
+            failed.installed.completeExceptionally(cause);
+        }
+    }
+
+    private void failRequests(Throwable cause) {
+        while (!requests.isEmpty()) {
+            requests.remove().written.completeExceptionally(cause);
+        }
+    }
+
+    /** Cancels the fetch and fails the protocol's requests. */
+    void close(Throwable cause) {
+        checkpoints.close();
+        failInstallation(cause);
+        failRequests(cause);
+    }
+}
