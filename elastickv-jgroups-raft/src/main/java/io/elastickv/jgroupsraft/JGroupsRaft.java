@@ -5,6 +5,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.ReplicationEngine;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.jgroupsraft.internal.channel.LibraryVersions;
 import io.elastickv.jgroupsraft.internal.node.EngineSettings;
 import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
 import java.util.Arrays;
@@ -71,6 +72,7 @@ public final class JGroupsRaft extends ReplicationEngine {
      *     names as raft IDs
      * @return an engine that uses the default stack
      * @throws IllegalArgumentException if no name is given, a name is repeated, or a name is not a valid node name
+     * @throws IllegalStateException if the class path has a version of JGroups or jgroups-raft that is not supported
      */
     public static JGroupsRaft members(String... names) {
         return members(Arrays.asList(Objects.requireNonNull(names, "members")));
@@ -83,8 +85,10 @@ public final class JGroupsRaft extends ReplicationEngine {
      *     names as raft IDs
      * @return an engine that uses the default stack
      * @throws IllegalArgumentException if no name is given, a name is repeated, or a name is not a valid node name
+     * @throws IllegalStateException if the class path has a version of JGroups or jgroups-raft that is not supported
      */
     public static JGroupsRaft members(Collection<String> names) {
+        LibraryVersions.check();
         return new JGroupsRaft(EngineSettings.of(names));
     }
 

@@ -1,6 +1,8 @@
 package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.internal.common.NodeNames;
+import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import io.elastickv.jgroupsraft.internal.channel.StackSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +25,6 @@ public record EngineSettings(
         @Nullable JChannel channel,
         String clusterName) {
 
-    private static final String DEFAULT_CLUSTER_NAME = "elastickv";
     private static final int MAX_CLUSTER_NAME_LENGTH = 255;
 
     /** Checks the settings against each other. */
@@ -56,7 +57,15 @@ public record EngineSettings(
         if (sorted.isEmpty()) {
             throw new IllegalArgumentException("members = []: pass the name of at least one founding member");
         }
-        return new EngineSettings(List.copyOf(sorted), null, null, DEFAULT_CLUSTER_NAME);
+        return new EngineSettings(List.copyOf(sorted), null, null, RaftChannel.DEFAULT_CLUSTER_NAME);
+    }
+
+    /** Returns where the node's channel comes from. */
+    StackSource source() {
+        if (channel != null) {
+            return new StackSource.Channel(channel);
+        }
+        return stack != null ? new StackSource.Xml(stack) : StackSource.DEFAULT;
     }
 
     /** Returns whether the application has supplied neither a stack nor a channel. */

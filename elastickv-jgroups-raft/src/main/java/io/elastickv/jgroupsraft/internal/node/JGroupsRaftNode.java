@@ -1,15 +1,408 @@
 package io.elastickv.jgroupsraft.internal.node;
 
-import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.CallMetrics;
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.NodeMetrics;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.node.AbstractNode;
+import io.elastickv.embedded.internal.node.Lifecycle;
+import io.elastickv.embedded.internal.node.NodeServices;
+import io.elastickv.embedded.internal.node.NodeStorage;
+import io.elastickv.embedded.internal.node.ServiceContext;
+import io.elastickv.embedded.internal.node.base.Callbacks;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.InterruptFlag;
+import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
+import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
+import io.elastickv.jgroupsraft.internal.protocol.SafeElection;
+import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
+import io.elastickv.jgroupsraft.internal.replica.JGroupsShard;
+import io.elastickv.jgroupsraft.internal.replica.ReplicaContext;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** A node that replicates through jgroups-raft. */
-public final class JGroupsRaftNode {
-    private JGroupsRaftNode() {}
+/**
+ * A node that replicates through jgroups-raft. It owns all of the node's components, and starts and stops them in
+ * order; see {@link Lifecycle}. Thread-safe.
+ *
+ * <p>The protocol's thread runs consensus and writes the log. One event loop applies the committed entries and runs the
+ * router. The control thread of {@link NodeThreads} runs the periodic tasks.
+ */
+public final class JGroupsRaftNode extends AbstractNode {
 
-    /** Starts a node. */
-    @SuppressWarnings("DoNotCallSuggester")
-    public static ElastickvNode start(NodeConfig config, EngineSettings settings) {
-        throw new UnsupportedOperationException("node " + config.name() + " of " + settings.members());
+    private static final Logger LOG = LoggerFactory.getLogger(JGroupsRaftNode.class);
+    private static final long POLL_MILLIS = 100;
+    private static final long STATUS_MILLIS = 1000;
+    private static final long LOCK_RENEWAL_MILLIS = 500;
+    private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
+    private static final long HAND_OVER_MILLIS = 1000;
+
+    private final NodeConfig config;
+    private final Lifecycle lifecycle;
+    private final EngineDirectory directory;
+    private final RaftChannel channel;
+    private final SafeRaft raft = new SafeRaft();
+    private final NodeThreads threads;
+    private final EventDispatcher events;
+    private final MajorityClock clock;
+    private final EventLoop loop;
+    private final Router router;
+    private final Roster roster;
+    private final Diagnosis diagnosis;
+    private final FoundingRule founding;
+    private final GroupRoute route;
+    private final JGroupsShard shard;
+    private final NodeServices services;
+    private final MemoryGuard memory;
+    private final GroupLoads loads;
+    private final GroupView view;
+
+    /**
+     * Creates the components and recovers the state, without starting the network or any periodic task.
+     *
+     * @param undo receives the actions that release the components if the node cannot be created
+     */
+    private JGroupsRaftNode(NodeConfig config, EngineSettings settings, Consumer<AutoCloseable> undo) {
+        String self = config.name();
+        this.config = config;
+        this.lifecycle = new Lifecycle(self);
+        this.channel = new RaftChannel(config, settings.source(), settings.clusterName());
+        undo.accept(channel);
+        this.directory = EngineDirectory.open(
+                Objects.requireNonNull(config.storage().dataDirectory()),
+                self,
+                config.storage().segmentBytes());
+        undo.accept(directory);
+        this.threads = new NodeThreads(self, () -> false);
+        undo.accept(threads);
+        Callbacks callbacks = new Callbacks(config, threads);
+        this.events = new EventDispatcher(callbacks.executor());
+        SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
+        this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
+        this.loop = new EventLoop(
+                "elastickv-" + self + "-loop-0",
+                null,
+                clock,
+                new LoopSurroundings(channel.rpc(), callbacks.completing()));
+
+        Rpc rpc = channel.rpc();
+        this.router = new Router(
+                self, rpc, config.calls().maxOperations(), config.calls().maxOperationBytes());
+        undo.accept(() -> router.shutDown("the node did not start"));
+        this.roster =
+                new Roster(config, settings.members(), channel, this::clusterId, clock, events, router.fullNodes());
+        this.diagnosis = new Diagnosis(self, settings, roster, channel, raft);
+        this.founding = new FoundingRule(config, settings, roster);
+        this.route = new GroupRoute(self, router, roster, events, this::updateRoute, this::failSoon);
+        this.shard = JGroupsShard.recover(new ReplicaContext(
+                config,
+                directory.files(),
+                directory.checkpoints(),
+                directory.log().nodeLog(),
+                loop,
+                rpc,
+                threads,
+                route));
+        undo.accept(shard);
+
+        ClusterVersion version = new ClusterVersion();
+        version.raise(ClusterVersion.CURRENT);
+        router.activated(ClusterVersion.CURRENT);
+        ServiceContext context = new ServiceContext(
+                config, rpc, router, Map.of(GroupRoute.GROUP, shard), threads, callbacks, version, this::clusterIdText);
+        this.services = new NodeServices(context);
+        this.memory = MemoryGuard.of(self, config.engine(), config.storage().memoryLimit());
+        ControlClient control = new ControlClient(rpc);
+        new LeaderRequests(self, raft, roster, router.fullNodes()).register(rpc);
+        this.loads = new GroupLoads(self, shard, directory::freeBytes, rpc, roster, control, steady);
+        GroupAdmin admin = new GroupAdmin(self, router, services.store(), control, roster);
+        this.view = new GroupView(context, control, events, admin, roster, diagnosis, loads, lifecycle::failure);
+    }
+
+    /**
+     * Starts a node. Returns as soon as its channel is connected; the cluster may form later.
+     *
+     * @throws IllegalArgumentException if this engine cannot honor a setting
+     * @throws IllegalStateException if the directory or the port cannot be used, or the data cannot be read
+     */
+    public static JGroupsRaftNode start(NodeConfig config, EngineSettings settings) {
+        SupportedSettings.check(config, settings);
+        try (InterruptFlag ignored = InterruptFlag.aside()) {
+            JGroupsRaftNode node = create(config, settings);
+            try {
+                node.begin(settings);
+                return node;
+            } catch (RuntimeException | Error e) {
+                node.close();
+                throw e;
+            }
+        }
+    }
+
+    private static JGroupsRaftNode create(NodeConfig config, EngineSettings settings) {
+        Deque<AutoCloseable> created = new ArrayDeque<>();
+        try {
+            return new JGroupsRaftNode(config, settings, created::push);
+        } catch (RuntimeException | Error e) {
+            created.forEach(NodeDisk::closeQuietly);
+            throw e;
+        }
+    }
+
+    private void begin(EngineSettings settings) {
+        loop.start();
+        Duration electionTimeout = config.consensus().electionTimeout();
+        raft.raftId(name());
+        raft.members(settings.members());
+        raft.attach(directory.log(), directory.storageId(), shard.state());
+        raft.timing(electionTimeout.dividedBy(10), electionTimeout);
+        raft.mayFound(founding);
+        raft.threadFactory(task -> {
+            Thread thread = new Thread(task, "elastickv-" + name() + "-raft");
+            thread.setDaemon(true);
+            return thread;
+        });
+        directory.log().onFailure(cause -> failSoon("the write-ahead log failed: " + cause.getMessage()));
+        shard.excludeCheckpointsWhile(services.backups()::isReserved);
+        shard.start(raft);
+        channel.onMembers(nodes -> {
+            roster.viewChanged(nodes);
+            threads.control(roster::broadcast);
+        });
+        channel.connect(new SafeElection(), raft);
+        founding.connected();
+        schedulePeriodicTasks();
+        loop.execute(this::updateRoute);
+    }
+
+    private void schedulePeriodicTasks() {
+        services.limitHistories(memory, clock);
+        services.begin(clock, lifecycle::isOpen);
+        threads.everyEvenIfBlocked(STATUS_MILLIS, false, roster::broadcast);
+        threads.everyEvenIfBlocked(POLL_MILLIS, false, this::poll);
+        threads.every(STATUS_MILLIS, loads::measure);
+        StorageUpkeep upkeep =
+                new StorageUpkeep(() -> List.of(shard.stateMachine()), threads.upkeep(), System::nanoTime);
+        threads.every(POLL_MILLIS, upkeep::poll);
+        threads.every(STATUS_MILLIS, directory.log()::maintain);
+        threads.every(LOCK_RENEWAL_MILLIS, () -> {
+            String reason = directory.renewLock();
+            if (reason != null) {
+                fail(reason);
+            }
+        });
+        directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
+        directory.waitForDescriptors(true);
+        router.fullNodes().watchDescriptors(name(), directory::isWaitingForDescriptor);
+        threads.startPeriodicTasks();
+    }
+
+    private void poll() {
+        loop.executeUnlessEnded(this::updateRoute);
+        ShardRoute known = router.route(GroupRoute.GROUP);
+        if (known != null) {
+            known.trouble(diagnosis.missingLeader());
+        }
+        router.expireWaiting(System.nanoTime(), diagnosis::startup);
+        if (memory.poll()) {
+            router.fullNodes().set(name(), memory.isFull());
+            roster.broadcast();
+        }
+    }
+
+    /** Returns the ID that the protocol gave the cluster, or 0 if this node has not entered a cluster yet. */
+    private long clusterId() {
+        return raft.status().members().clusterId();
+    }
+
+    /** Expands the cluster ID to the 32 hexadecimal digits that the API requires. */
+    private String clusterIdText() {
+        long id = clusterId();
+        return id == 0 ? "" : HexFormat.of().toHexDigits(id) + HexFormat.of().toHexDigits(Long.reverse(id));
+    }
+
+    /** Starts to serve requests as soon as the node knows its cluster. Runs on the event loop. */
+    private void updateRoute() {
+        if (lifecycle.isStarting() && clusterId() != 0) {
+            open();
+        }
+        route.update(raft.status());
+    }
+
+    private void open() {
+        channel.clusterId(clusterId());
+        route.open(shard);
+        lifecycle.open();
+        LOG.info(
+                "node {} serves at {} through jgroups-raft: cluster {}, members {}, data in {}, {}",
+                name(),
+                roster.address(name()),
+                clusterIdText(),
+                raft.status().members().names(),
+                directory.path(),
+                memory.describe());
+        lifecycle.settle();
+        threads.control(roster::broadcast);
+    }
+
+    private void failSoon(String reason) {
+        threads.control(() -> fail(reason));
+    }
+
+    /** Stops serving. Every later request fails with {@code reason}. Runs on the control thread. */
+    private void fail(String reason) {
+        if (!lifecycle.fail(reason)) {
+            return;
+        }
+        LOG.error("node {} has stopped serving: {}", name(), reason);
+        router.shutDown("this node has stopped serving: " + reason);
+        shard.stop();
+        events.fire(new ClusterEvent.NodeFailed(reason));
+        lifecycle.settle();
+        // Leave the view, so that the other nodes treat this node as down and elect another leader at once.
+        NodeDisk.closeQuietly(channel);
+    }
+
+    // ---- public API
+
+    @Override
+    public String name() {
+        return config.name();
+    }
+
+    @Override
+    protected NodeServices services() {
+        return services;
+    }
+
+    @Override
+    public ClusterView cluster() {
+        return view;
+    }
+
+    @Override
+    public ClusterAdmin admin() {
+        return view.admin();
+    }
+
+    @Override
+    public NodeMetrics metrics() {
+        return NodeStorage.metrics(directory.log().stats(), shard.figures().counts());
+    }
+
+    @Override
+    public CallMetrics callMetrics() {
+        return router.metrics();
+    }
+
+    @Override
+    public void awaitReady(Duration timeout) {
+        lifecycle.awaitReady(timeout, diagnosis::startup, this::readinessProblem);
+    }
+
+    private @Nullable String readinessProblem() {
+        ShardRoute known = router.route(GroupRoute.GROUP);
+        if (known == null || known.leader() == null) {
+            String reason = diagnosis.missingLeader();
+            return "no leader is known" + (reason == null ? "" : "; " + reason);
+        }
+        return null;
+    }
+
+    /** Returns the running {@code RAFT} protocol. */
+    public SafeRaft raft() {
+        return raft;
+    }
+
+    /** Returns this node's replica. */
+    public JGroupsShard shard() {
+        return shard;
+    }
+
+    /** Returns the data directory, which holds the log. */
+    public EngineDirectory directory() {
+        return directory;
+    }
+
+    // ---- shutdown
+
+    @Override
+    public void close() {
+        Lifecycle.State before = lifecycle.close();
+        if (before == Lifecycle.State.CLOSED) {
+            return;
+        }
+        boolean serving = before == Lifecycle.State.OPEN;
+        List<AutoCloseable> steps = List.of(
+                () -> directory.waitForDescriptors(false),
+                () -> services.close(serving),
+                services.backups(),
+                () -> leave(serving),
+                () -> router.shutDown("the node is closed"),
+                shard::stop,
+                // Closing the channel stops the protocol, which must not write to the log or the state afterwards.
+                channel,
+                threads,
+                loop,
+                services.backups()::awaitEnd,
+                shard,
+                directory);
+        // A step that fails must not keep the later steps from releasing the port and the directory.
+        for (AutoCloseable step : steps) {
+            try (InterruptFlag ignored = InterruptFlag.aside()) {
+                NodeDisk.closeQuietly(step);
+            }
+        }
+        LOG.info("node {} is closed", name());
+        lifecycle.settle();
+    }
+
+    /**
+     * Ends this node's client sessions, and hands the leadership to another member so that no election timeout passes.
+     */
+    private void leave(boolean serving) {
+        if (!serving || raft.status().leader() == null) {
+            return;
+        }
+        router.leaveSessions(LEAVE_SESSIONS_NANOS);
+        long others = roster.members().stream()
+                .filter(member -> !member.equals(name()) && roster.isUp(member))
+                .count();
+        if (raft.status().leading() && others >= raft.status().members().majority()) {
+            try {
+                raft.transferLeadership(null).get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                LOG.debug("node {} closes without a successor; the other members will elect a leader", name(), e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 }

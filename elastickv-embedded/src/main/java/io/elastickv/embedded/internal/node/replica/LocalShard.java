@@ -3,13 +3,19 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.backup.CheckpointedState;
 import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.backup.MapExcerpt;
+import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.Replica;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 
 /** A replica on this node together with its state, as the services of every replication engine use it. */
 public interface LocalShard {
+
+    /** A replica counts as caught up if at most this many committed entries are not applied yet. */
+    long CAUGHT_UP_ENTRIES = 1_000;
 
     /** Returns the endpoint through which commands and queries reach the replica. */
     ShardEndpoint endpoint();
@@ -27,6 +33,27 @@ public interface LocalShard {
     /** Returns the event loop that runs the replica. */
     default EventLoop loop() {
         return group().loop();
+    }
+
+    /**
+     * Returns the replica's load and size for a load report. May be called on any thread.
+     *
+     * @param sizeBytes the number of bytes that a new replica would have to fetch
+     */
+    default LoadReporter.Metered metered(long sizeBytes) {
+        ReplicaStatus status = group().status();
+        boolean caughtUp = !status.failed()
+                && !status.stateLost()
+                && !status.memoryLost()
+                && status.commitIndex() - status.appliedIndex() <= CAUGHT_UP_ENTRIES;
+        return new LoadReporter.Metered(
+                group().groupId(),
+                status.term(),
+                status.role() == Role.LEADER,
+                caughtUp,
+                stateMachine().size(),
+                sizeBytes,
+                stateMachine().meter());
     }
 
     /** Returns the operations that a backup needs. */

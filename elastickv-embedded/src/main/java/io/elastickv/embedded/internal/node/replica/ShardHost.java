@@ -23,8 +23,6 @@ import org.slf4j.LoggerFactory;
 public final class ShardHost implements LocalShard {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardHost.class);
-    /** A replica counts as caught up if at most this many committed entries are not applied yet. */
-    private static final long CAUGHT_UP_ENTRIES = 1_000;
 
     private final SplitOrigin origin;
     private final String member;
@@ -80,19 +78,7 @@ public final class ShardHost implements LocalShard {
 
     /** Returns the replica's load and size for a load report. May be called on any thread. */
     public LoadReporter.Metered metered() {
-        ReplicaStatus status = group.status();
-        boolean caughtUp = !status.failed()
-                && !status.stateLost()
-                && !status.memoryLost()
-                && status.commitIndex() - status.appliedIndex() <= CAUGHT_UP_ENTRIES;
-        return new LoadReporter.Metered(
-                group.groupId(),
-                status.term(),
-                status.role() == Role.LEADER,
-                caughtUp,
-                stateMachine.size(),
-                checkpoints.liveBytes(),
-                stateMachine.meter());
+        return metered(checkpoints.liveBytes());
     }
 
     /** Returns how the shard's log began: the parent shard, if any, and the initial slots, epoch and members. */

@@ -1,0 +1,109 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import io.elastickv.jgroupsraft.internal.protocol.Members;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
+import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Explains why the cluster has not formed or has no leader, as far as this node can tell. Thread-safe. */
+final class Diagnosis {
+
+    private final String self;
+    private final EngineSettings settings;
+    private final Roster roster;
+    private final RaftChannel channel;
+    private final SafeRaft raft;
+
+    Diagnosis(String self, EngineSettings settings, Roster roster, RaftChannel channel, SafeRaft raft) {
+        this.self = self;
+        this.settings = settings;
+        this.roster = roster;
+        this.channel = channel;
+        this.raft = raft;
+    }
+
+    /** Describes why this node has not entered a cluster. */
+    String startup() {
+        List<String> founders = settings.members();
+        List<String> formed = roster.view().stream().filter(this::hasCluster).toList();
+        if (!formed.isEmpty()) {
+            return withNetworkProblems("this node has no data yet, and the cluster of the nodes " + formed
+                    + " has no leader that could send it; start more members of that cluster");
+        }
+        List<String> problems = new ArrayList<>();
+        for (String node : roster.view()) {
+            PeerStatus status = roster.status(node);
+            if (status != null && !status.founders().equals(founders)) {
+                problems.add("the nodes disagree about the founding members: node " + self + " has " + founders
+                        + " and node " + node + " has " + status.founders()
+                        + "; pass the same names to JGroupsRaft.members on all nodes");
+            }
+        }
+        List<String> absent = absent(founders);
+        if (!absent.isEmpty()) {
+            problems.add("a new cluster forms only when all its founding members " + founders + " are running, but "
+                    + absent + " are not in the JGroups view; start them, and check that they use the cluster name \""
+                    + settings.clusterName() + "\" and can discover this node");
+        }
+        return withNetworkProblems(
+                problems.isEmpty()
+                        ? Objects.requireNonNullElse(raft.electionProblem(), "this node is receiving the log")
+                        : String.join("; ", problems));
+    }
+
+    private boolean hasCluster(String node) {
+        PeerStatus status = roster.status(node);
+        return status != null && status.hasCluster();
+    }
+
+    private List<String> absent(List<String> nodes) {
+        return nodes.stream()
+                .filter(node -> !node.equals(self) && !roster.view().contains(node))
+                .toList();
+    }
+
+    /** Describes why this node knows no leader, or returns null if it knows one. */
+    @Nullable
+    String missingLeader() {
+        String majority = missingMajority();
+        return majority != null ? majority : raft.electionProblem();
+    }
+
+    /** Describes why the group cannot have a leader, or returns null if this node knows no such reason. */
+    @Nullable
+    String missingMajority() {
+        RaftStatus status = raft.status();
+        Members members = status.members();
+        if (status.leader() != null || members.clusterId() == 0) {
+            return null;
+        }
+        List<String> absent = absent(members.names());
+        List<String> problems = new ArrayList<>();
+        if (!absent.isEmpty()) {
+            problems.add(absent + " are not in the JGroups view");
+        }
+        int available = 0;
+        for (String member : members.names()) {
+            PeerStatus peer = roster.status(member);
+            if (member.equals(self) ? !status.voter() : peer != null && !peer.hasCluster()) {
+                problems.add("node " + member + " has an empty or new data directory and cannot vote yet");
+            } else if (!absent.contains(member)) {
+                available++;
+            }
+        }
+        return available >= members.majority()
+                ? null
+                : withNetworkProblems("a majority needs " + members.majority() + " of the members " + members.names()
+                        + ", but " + String.join(", and ", problems));
+    }
+
+    private String withNetworkProblems(String text) {
+        return Stream.concat(Stream.of(text), channel.problems().stream()).collect(Collectors.joining("; "));
+    }
+}

@@ -1,0 +1,112 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.LostMajority;
+import io.elastickv.api.UpgradeStatus;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.NodeNames;
+import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.routing.Router;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** Changes the members and the leader of the only group, and refuses the changes that need several groups. */
+final class GroupAdmin extends AbstractClusterAdmin {
+
+    private final Roster roster;
+
+    GroupAdmin(String self, Router router, Store store, ControlClient control, Roster roster) {
+        super(self, router, store, control);
+        this.roster = roster;
+    }
+
+    /** Returns the exception for a method that only the default engine implements. */
+    static InvalidRequestException unsupported(String method, String reason) {
+        return invalid(method + " is not available with the jgroups-raft engine, " + reason
+                + ". The built-in default engine supports " + method + "; a backup can move the data there");
+    }
+
+    @Override
+    public void addReplica(int shardId, String node, Duration timeout) {
+        super.addReplica(shardId, checked(node), timeout);
+    }
+
+    @Override
+    public void removeReplica(int shardId, String node, Duration timeout) {
+        super.removeReplica(shardId, checked(node), timeout);
+    }
+
+    private static String checked(String node) {
+        if (!NodeNames.isValid(node)) {
+            throw invalid("node = " + node + ": " + NodeNames.RULE);
+        }
+        return node;
+    }
+
+    @Override
+    public void drainNode(String node, Duration timeout) {
+        removeReplica(GroupRoute.GROUP, node, timeout);
+    }
+
+    /** Has no effect on a member, because a drain is a single step. */
+    @Override
+    public void cancelDrain(String node, Duration timeout) {
+        if (!route(GroupRoute.GROUP).replicas().contains(node)) {
+            throw invalid("node " + node + " is not a member; call addReplica to make it a member");
+        }
+    }
+
+    @Override
+    public UpgradeStatus upgradeStatus(Duration timeout) {
+        openTable();
+        return new UpgradeStatus(ClusterVersion.CURRENT, false, roster.versions());
+    }
+
+    @Override
+    public void holdUpgrade(Duration timeout) {
+        throw unsupported("holdUpgrade", "which always runs at cluster version " + ClusterVersion.CURRENT);
+    }
+
+    @Override
+    public void resumeUpgrade(Duration timeout) {
+        // No upgrade is ever held.
+    }
+
+    @Override
+    public void setAutomation(Automation automation, Duration timeout) {
+        if (Objects.requireNonNull(automation, "automation") != Automation.OFF) {
+            throw unsupported("setAutomation", "which makes no automatic changes");
+        }
+    }
+
+    @Override
+    public void setReplicationFactor(int replicas, Duration timeout) {
+        throw unsupported(
+                "setReplicationFactor", "which keeps one replica on each member (see addReplica and removeReplica)");
+    }
+
+    @Override
+    public int splitShard(int shardId, int firstSlot, Duration timeout) {
+        throw unsupported("splitShard", "which has exactly one shard");
+    }
+
+    @Override
+    public void mergeShards(int leftShardId, Duration timeout) {
+        throw unsupported("mergeShards", "which has exactly one shard");
+    }
+
+    @Override
+    public void moveReplica(int shardId, String from, String to, Duration timeout) {
+        throw unsupported("moveReplica", "which keeps one replica on each member (see addReplica and removeReplica)");
+    }
+
+    @Override
+    public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
+        throw unsupported("goOnWithout", "which must be restored from a backup after it has lost a majority");
+    }
+}

@@ -1,0 +1,81 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.api.ClusterLoads;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.placement.load.LoadInfos;
+import io.elastickv.embedded.internal.placement.load.LoadReport;
+import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
+import io.elastickv.embedded.internal.placement.load.LoadReporter;
+import io.elastickv.embedded.internal.placement.load.LoadTable;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.jgroupsraft.internal.replica.JGroupsShard;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Measures this node's load, and collects the measurements of all nodes on demand. Nothing is sent unless an
+ * application asks for the load. Thread-safe.
+ */
+final class GroupLoads {
+
+    private final LoadReporter reporter;
+    private final Roster roster;
+    private final ControlClient control;
+    private final LongSupplier wallMillis;
+    private volatile LoadReport latest;
+
+    /** Takes the first measurement and registers the handler that sends measurements to other nodes. */
+    GroupLoads(
+            String self,
+            JGroupsShard shard,
+            LongSupplier freeBytes,
+            Rpc rpc,
+            Roster roster,
+            ControlClient control,
+            LongSupplier wallMillis) {
+        this.reporter = new LoadReporter(
+                self,
+                () -> List.of(shard.metered(shard.checkpoints().liveBytes())),
+                freeBytes,
+                () -> Double.NaN,
+                System::nanoTime);
+        this.roster = roster;
+        this.control = control;
+        this.wallMillis = wallMillis;
+        this.latest = reporter.report(wallMillis.getAsLong());
+        rpc.register(
+                RpcMethods.LOAD_REPORT, (from, payload, responder) -> responder.reply(LoadReportCodec.encode(latest)));
+    }
+
+    /** Ends the current measurement. One thread must call this method once per second. */
+    void measure() {
+        latest = reporter.report(wallMillis.getAsLong());
+    }
+
+    ClusterLoads loads(Duration timeout) {
+        long now = wallMillis.getAsLong();
+        return LoadInfos.ofOneShard(collect(timeout, now), GroupRoute.GROUP, GroupRoute.ALL_SLOTS, now);
+    }
+
+    double[] slotLoads(Duration timeout) {
+        long now = wallMillis.getAsLong();
+        return collect(timeout, now).slotLoads(now);
+    }
+
+    /** Returns the measurements of the nodes that answer in time. */
+    private LoadTable collect(Duration timeout, long nowMillis) {
+        long deadlineNanos = AbstractClusterAdmin.deadline(timeout);
+        LoadTable table = new LoadTable();
+        table.put(latest, nowMillis);
+        for (String node : roster.view()) {
+            byte[] report = control.ask(node, RpcMethods.LOAD_REPORT, new byte[0], deadlineNanos);
+            if (report != null) {
+                table.put(LoadReportCodec.decode(report), nowMillis);
+            }
+        }
+        return table;
+    }
+}

@@ -1,0 +1,161 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.routing.Claim;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
+import io.elastickv.jgroupsraft.internal.replica.JGroupsShard;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the router and the application's listeners informed about the group's leader and members. The router opens when
+ * the node has entered a cluster. All methods except the constructor run on the event loop.
+ */
+final class GroupRoute implements GroupListener {
+
+    /** The ID of the only group. */
+    static final int GROUP = 0;
+
+    /** The slots of the only group. */
+    static final SlotRange ALL_SLOTS = new SlotRange(0, KeySlot.COUNT - 1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupRoute.class);
+
+    private final String self;
+    private final Router router;
+    private final Roster roster;
+    private final EventDispatcher events;
+    private final Runnable changed;
+    private final Consumer<String> failure;
+    private @Nullable LocalShard shard;
+    private long term;
+    private @Nullable String leader;
+    private long membersEpoch;
+    private boolean usesLocalReplica;
+
+    /**
+     * Creates an instance.
+     *
+     * @param changed runs after each report of the replica, and may call {@link #open} and {@link #update}
+     * @param failure receives the reason if the local replica fails
+     */
+    GroupRoute(
+            String self,
+            Router router,
+            Roster roster,
+            EventDispatcher events,
+            Runnable changed,
+            Consumer<String> failure) {
+        this.self = self;
+        this.router = router;
+        this.roster = roster;
+        this.events = events;
+        this.changed = changed;
+        this.failure = failure;
+    }
+
+    /** Opens the router, which starts the operations that have been waiting. Must be called only once. */
+    void open(LocalShard local) {
+        shard = local;
+        router.open(
+                List.of(new Claim(GROUP, JGroupsShard.EPOCH, List.of(ALL_SLOTS), roster.members())),
+                group -> local.loop());
+        publishMembers();
+        publishLeader();
+    }
+
+    @Override
+    public void leaderChanged(int groupId, long newTerm, @Nullable String newLeader) {
+        term = newTerm;
+        leader = newLeader;
+        changed.run();
+        publishLeader();
+    }
+
+    private void publishLeader() {
+        ShardRoute route = router.route(GROUP);
+        if (route != null && (leader == null ? route.lost(term) : route.learn(term, leader))) {
+            LOG.debug("node {}: the leader in term {} is {}", self, term, leader);
+            events.fire(
+                    new ClusterEvent.LeaderChanged(GROUP, term, Optional.ofNullable(leader)),
+                    new ClusterEvent.ShardStateChanged(
+                            GROUP, leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING));
+        }
+    }
+
+    @Override
+    public void configurationChanged(int groupId, Configuration committed) {
+        List<String> before = roster.members();
+        List<String> now = committed.voters();
+        if (now.isEmpty()) {
+            return;
+        }
+        roster.membersChanged(now);
+        boolean first = membersEpoch == 0;
+        membersEpoch = committed.version() + 1;
+        publishMembers();
+        changed.run();
+        if (first) {
+            return; // The first report repeats what the node knew when it stopped.
+        }
+        for (String node : now) {
+            if (!before.contains(node)) {
+                LOG.info("node {}: node {} has become a member; the members are {}", self, node, now);
+                events.fire(new ClusterEvent.MemberAdded(node, roster.address(node)));
+            }
+        }
+        for (String node : before) {
+            if (!now.contains(node)) {
+                LOG.info("node {}: node {} is no longer a member; the members are {}", self, node, now);
+                events.fire(new ClusterEvent.MemberRemoved(node));
+            }
+        }
+    }
+
+    private void publishMembers() {
+        ShardRoute route = router.route(GROUP);
+        if (route != null) {
+            route.learnReplicas(membersEpoch, roster.members());
+        }
+    }
+
+    /**
+     * Tells the router whether requests may use the local replica. A replica that does not vote, or that waits for a
+     * snapshot, may be far behind and would delay the requests.
+     */
+    void update(RaftStatus raft) {
+        if (shard == null) {
+            return;
+        }
+        ReplicaStatus local = shard.group().status();
+        boolean usable = !local.failed() && (raft.leading() || (raft.voter() && !local.stateLost()));
+        if (usable && !usesLocalReplica) {
+            router.localAdded(GROUP, shard.endpoint());
+        } else if (!usable && usesLocalReplica) {
+            router.localGone(GROUP);
+        }
+        usesLocalReplica = usable;
+    }
+
+    @Override
+    public void failed(int groupId, String reason, Throwable cause) {
+        events.fire(new ClusterEvent.ShardStateChanged(GROUP, ShardInfo.State.FAILED));
+        failure.accept(reason + ": " + Objects.requireNonNullElse(cause.getMessage(), cause.toString())
+                + ". Correct the cause, and restart the node");
+    }
+}

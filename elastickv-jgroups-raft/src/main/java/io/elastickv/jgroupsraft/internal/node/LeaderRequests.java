@@ -1,0 +1,183 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.api.ReplicaInfo;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.control.ControlClient;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
+import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Change;
+import io.elastickv.embedded.internal.routing.FullNodes;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.jgroupsraft.internal.protocol.FollowerProgress;
+import io.elastickv.jgroupsraft.internal.protocol.NotLeaderException;
+import io.elastickv.jgroupsraft.internal.protocol.OutcomeUnknownException;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
+import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the requests of {@link ControlClient} while this node is the leader. A caller repeats its request until the
+ * change is complete, so each answer only reports the current state and starts the next step. Thread-safe.
+ */
+final class LeaderRequests {
+
+    private static final byte[] NO = {0};
+    private static final byte[] YES = {1};
+
+    private final String self;
+    private final SafeRaft raft;
+    private final Roster roster;
+    private final FullNodes fullNodes;
+
+    /** The change that was last passed to the protocol. Guarded by this object, like the next two fields. */
+    private @Nullable Change started;
+
+    private CompletableFuture<?> changing = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> transferring = CompletableFuture.completedFuture(null);
+
+    LeaderRequests(String self, SafeRaft raft, Roster roster, FullNodes fullNodes) {
+        this.self = self;
+        this.raft = raft;
+        this.roster = roster;
+        this.fullNodes = fullNodes;
+    }
+
+    /** Registers the handlers. */
+    void register(Rpc rpc) {
+        rpc.register(
+                RpcMethods.REPLICATION_STATUS,
+                (from, payload, responder) ->
+                        responder.reply(raft.status().leading() ? ControlClient.encode(progress()) : NO));
+        rpc.register(RpcMethods.TRANSFER_LEADERSHIP, (from, payload, responder) -> {
+            String target = StandardCharsets.UTF_8
+                    .decode(payload.position(Integer.BYTES))
+                    .toString();
+            responder.reply(transfer(target) ? YES : NO);
+        });
+        rpc.register(
+                RpcMethods.CHANGE_REPLICAS,
+                (from, payload, responder) -> responder.reply(ReplicaProtocol.encode(change(Change.decode(payload)))));
+    }
+
+    private List<ReplicaInfo> progress() {
+        long commit = raft.commitIndex();
+        List<ReplicaInfo> replicas = new ArrayList<>();
+        replicas.add(new ReplicaInfo(self, true, true, raft.lastAppended(), commit, Duration.ZERO));
+        for (FollowerProgress peer : raft.followers()) {
+            // A member that has lost its directory still counts toward the size of the group, but has no data to offer.
+            boolean member = roster.members().contains(peer.name());
+            if (member || peer.voter() || roster.isUp(peer.name())) {
+                replicas.add(new ReplicaInfo(
+                        peer.name(),
+                        false,
+                        member || peer.voter(),
+                        member && !peer.voter() ? 0 : peer.matchIndex(),
+                        commit,
+                        Duration.ofNanos(peer.silentNanos())));
+            }
+        }
+        return replicas;
+    }
+
+    private synchronized boolean transfer(String target) {
+        if (!raft.status().leading()) {
+            return false;
+        }
+        if (transferring.isDone() && !target.equals(self) && isActive(target)) {
+            transferring = raft.transferLeadership(target);
+        }
+        return true;
+    }
+
+    private boolean isActive(String node) {
+        return node.equals(self)
+                || (roster.isUp(node)
+                        && raft.followers().stream()
+                                .anyMatch(peer -> peer.name().equals(node) && peer.active()));
+    }
+
+    private synchronized Answer change(Change change) {
+        RaftStatus status = raft.status();
+        if (!status.leading()) {
+            return Answer.noLeader("");
+        }
+        String node = change.node();
+        List<String> newest = status.members().names();
+        if (newest.contains(node) == change.add()) {
+            return roster.members().contains(node) == change.add()
+                    ? Answer.done("node " + node + (change.add() ? " has a replica" : " has no replica"))
+                    : Answer.later("a majority of the members " + newest + " has not stored the change yet");
+        }
+        if (!change.add() && newest.size() == 1) {
+            return Answer.refused(
+                    "node " + node + " is the only member and cannot be removed; add another member first");
+        }
+        abandonHopelessAddition();
+        if (!changing.isDone()) {
+            return Answer.later(
+                    change.equals(started) && change.add()
+                            ? "node " + node + " is still copying the data"
+                            : "the leader is waiting for a change of the members to complete");
+        }
+        String refusal = change.equals(started) ? refusal(changing) : null;
+        started = null;
+        if (refusal != null) {
+            return Answer.later(refusal);
+        }
+        String obstacle = change.add() ? obstacleToAdding(node) : obstacleToRemoving(node, newest);
+        if (obstacle != null) {
+            return Answer.later(obstacle);
+        }
+        try {
+            changing = change.add() ? raft.addServer(node) : raft.removeServer(node);
+        } catch (Exception e) {
+            // An operator has switched member changes off through JMX.
+            return Answer.refused(String.valueOf(e.getMessage()));
+        }
+        started = change;
+        return Answer.later("the change has started");
+    }
+
+    /** Prevents a node that stopped while it was being added from blocking all other changes. */
+    private void abandonHopelessAddition() {
+        if (started != null && started.add() && !isActive(started.node())) {
+            changing.cancel(false);
+        }
+    }
+
+    /** Returns the protocol's reason for refusing a finished change, or null if the protocol did not refuse it. */
+    private static @Nullable String refusal(CompletableFuture<?> finished) {
+        Throwable failure = finished.handle((result, thrown) -> thrown).join();
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        boolean retry = cause instanceof NotLeaderException
+                || cause instanceof OutcomeUnknownException
+                || cause instanceof CancellationException;
+        return cause == null || retry ? null : cause.getMessage();
+    }
+
+    private @Nullable String obstacleToAdding(String node) {
+
+        if (!isActive(node)) {
+            return "node " + node + " is not running, or is not in the leader's JGroups view; start the node first";
+        }
+        return fullNodes.contains(node) ? "the memory of node " + node + " is full" : null;
+    }
+
+    /** A change takes effect at once, so the remaining members must be able to commit it without the removed node. */
+    private @Nullable String obstacleToRemoving(String node, List<String> members) {
+        List<String> remaining =
+                members.stream().filter(name -> !name.equals(node)).toList();
+        List<String> silent = remaining.stream().filter(name -> !isActive(name)).toList();
+        return 2 * silent.size() < remaining.size()
+                ? null
+                : "the remaining members " + remaining + " would have no majority, because " + silent
+                        + " do not answer";
+    }
+}

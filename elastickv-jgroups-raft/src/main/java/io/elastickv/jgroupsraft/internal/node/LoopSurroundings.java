@@ -1,0 +1,60 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.jgroupsraft.internal.channel.ChannelRpc;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the event loop send its messages and complete its callers' futures in batches. Incoming messages arrive on the
+ * threads of JGroups, so the idle loop only waits for tasks.
+ */
+final class LoopSurroundings implements EventLoop.Surroundings {
+
+    private final ChannelRpc rpc;
+    private final CallbackBatcher callbacks;
+    private volatile @Nullable Thread thread;
+
+    LoopSurroundings(ChannelRpc rpc, CallbackBatcher callbacks) {
+        this.rpc = rpc;
+        this.callbacks = callbacks;
+    }
+
+    @Override
+    public void started() {
+        thread = Thread.currentThread();
+        rpc.batchSendsOfThisThread();
+        callbacks.batchThoseOfThisThread();
+    }
+
+    @Override
+    public void await(long nanos) {
+        LockSupport.parkNanos(this, nanos);
+    }
+
+    @Override
+    public void wakeup() {
+        LockSupport.unpark(thread);
+    }
+
+    @Override
+    public void receive() {
+        // Messages arrive as tasks.
+    }
+
+    @Override
+    public void send() {
+        rpc.flush();
+    }
+
+    @Override
+    public void iterated() {
+        callbacks.flush();
+    }
+
+    @Override
+    public void close() {
+        rpc.flush();
+    }
+}

@@ -1,0 +1,246 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.routing.FullNodes;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the nodes in the JGroups view, and exchanges a {@link PeerStatus} with them. The statuses feed the shared
+ * clock, the list of full nodes and the list of nodes that applications see. Thread-safe.
+ */
+final class Roster {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Roster.class);
+    private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+    /**
+     * How long a node remembers the order of a peer's statuses. After that time, a lower sequence number means that the
+     * peer has restarted.
+     */
+    private static final long ORDER_NANOS = 2 * TIMEOUT_NANOS;
+
+    private record Received(PeerStatus status, long atNanos) {}
+
+    private final NodeConfig config;
+    private final String self;
+    private final List<String> founders;
+    private final RaftChannel channel;
+    private final LongSupplier clusterId;
+    private final MajorityClock clock;
+    private final EventDispatcher events;
+    private final FullNodes fullNodes;
+    private final Map<String, String> attributes = new ConcurrentHashMap<>();
+    private final AtomicLong sequence = new AtomicLong();
+    private final Map<String, Received> statuses = new ConcurrentHashMap<>();
+
+    /** The last known addresses of the members and of the nodes in the view. */
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+
+    private volatile Set<String> view = Set.of();
+    private volatile List<String> members;
+
+    /** Registers the handler for the statuses of other nodes. */
+    Roster(
+            NodeConfig config,
+            List<String> founders,
+            RaftChannel channel,
+            LongSupplier clusterId,
+            MajorityClock clock,
+            EventDispatcher events,
+            FullNodes fullNodes) {
+        this.config = config;
+        this.self = config.name();
+        this.founders = founders;
+        this.members = founders;
+        this.channel = channel;
+        this.clusterId = clusterId;
+        this.clock = clock;
+        this.events = events;
+        this.fullNodes = fullNodes;
+        channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
+            PeerStatus status = PeerStatus.decode(payload);
+            // A sender that is not in the view yet gets this node's status when it enters the view.
+            boolean first = received(from, status);
+            responder.reply(first ? own().encode() : new byte[0]);
+        });
+    }
+
+    /** Returns the live map of the attributes that this node sends with its status. */
+    Map<String, String> attributes() {
+        return attributes;
+    }
+
+    private PeerStatus own() {
+        return new PeerStatus(
+                sequence.incrementAndGet(),
+                clusterId.getAsLong(),
+                founders,
+                config.placement().zone(),
+                attributes,
+                config.consensus().maxVersion(),
+                clock.ownMillis(),
+                fullNodes.contains(self));
+    }
+
+    /** Sends this node's status to all nodes in the view. */
+    void broadcast() {
+        byte[] status = own().encode();
+        for (String peer : view) {
+            channel.rpc().call(peer, RpcMethods.NODE_STATUS, status, TIMEOUT_NANOS, new RpcCallback() {
+                @Override
+                public void success(ByteBuffer answer) {
+                    if (answer.hasRemaining()) {
+                        received(peer, PeerStatus.decode(answer));
+                    }
+                }
+
+                @Override
+                public void failure(RpcFailure cause) {
+                    // The status is sent again soon.
+                }
+            });
+        }
+    }
+
+    /** Records a status, and returns whether it is the first status since the sender entered the view. */
+    private synchronized boolean received(String from, PeerStatus status) {
+        Received before = statuses.get(from);
+        long now = System.nanoTime();
+        if (!view.contains(from)
+                || (before != null
+                        && before.status.sequence() > status.sequence()
+                        && now - before.atNanos < ORDER_NANOS)) {
+            return false;
+        }
+
+        statuses.put(from, new Received(status, now));
+        fullNodes.set(from, status.full());
+        if (members.contains(from)) {
+            clock.recordTime(from, status.clockMillis());
+        } else {
+            clock.lost(from);
+        }
+        if (before == null) {
+            events.fire(new ClusterEvent.NodeReachable(from));
+        }
+        return before == null;
+    }
+
+    /** Records the nodes in the JGroups view, which may include this node. */
+    synchronized void viewChanged(List<String> nodes) {
+        Set<String> now = new TreeSet<>(nodes);
+        now.remove(self);
+        for (String node : now) {
+            String address = channel.addressOf(node);
+            String earlier = address == null ? null : addresses.put(node, address);
+            if (earlier != null && !view.contains(node)) {
+                LOG.info("node {}: node {} is reachable again", self, node);
+            }
+        }
+        Set<String> left = new TreeSet<>(view);
+        left.removeAll(now);
+        view = now;
+        for (String node : left) {
+            boolean wasUp = isUp(node);
+            statuses.remove(node);
+            clock.lost(node);
+            fullNodes.set(node, false);
+            if (members.contains(node)) {
+                LOG.info("node {}: node {} is not reachable", self, node);
+            } else {
+                addresses.remove(node);
+            }
+            if (wasUp) {
+                events.fire(new ClusterEvent.NodeUnreachable(node));
+            }
+        }
+    }
+
+    /** Records the committed members. */
+    synchronized void membersChanged(List<String> committed) {
+        members = List.copyOf(committed);
+        addresses.keySet().removeIf(node -> !view.contains(node) && !committed.contains(node));
+    }
+
+    /** Returns the committed members, or the founding members until the cluster has formed. */
+    List<String> members() {
+        return members;
+    }
+
+    /** Returns the other nodes in the JGroups view, in ascending order. */
+    Set<String> view() {
+        return view;
+    }
+
+    /** Returns the latest status of a node in the view, or null if none has arrived yet. */
+    @Nullable
+    PeerStatus status(String node) {
+        Received latest = statuses.get(node);
+        return latest == null ? null : latest.status;
+    }
+
+    /** Returns whether the node is this node, or is in the view and has sent its status. */
+    boolean isUp(String node) {
+        return node.equals(self) || statuses.containsKey(node);
+    }
+
+    /** Returns a node's address as {@code host:port}, or an empty string if the node has not been seen. */
+    String address(String node) {
+        String current = channel.addressOf(node);
+        return current != null ? current : addresses.getOrDefault(node, "");
+    }
+
+    /** Returns this node and the nodes for which {@link #isUp} is true. */
+    List<String> up() {
+        return Stream.concat(Stream.of(self), view.stream().filter(this::isUp)).toList();
+    }
+
+    /** Returns the members and the connected learners, ordered by name. */
+    List<NodeInfo> nodes() {
+        List<String> voters = members;
+        Set<String> names = new TreeSet<>(voters);
+        names.addAll(up());
+        return names.stream().map(name -> describe(name, voters.contains(name))).toList();
+    }
+
+    private NodeInfo describe(String name, boolean member) {
+        PeerStatus status = name.equals(self) ? own() : status(name);
+        return new NodeInfo(
+                name,
+                address(name),
+                member,
+                status == null ? NodeInfo.State.DOWN : NodeInfo.State.UP,
+                status == null ? Map.of() : status.attributes(),
+                status == null ? "" : status.zone(),
+                member ? NodeInfo.Lifecycle.ACTIVE : NodeInfo.Lifecycle.STORAGELESS);
+    }
+
+    /** Returns the highest cluster version that each connected node supports. */
+    Map<String, Integer> versions() {
+        Map<String, Integer> versions = new TreeMap<>();
+        versions.put(self, config.consensus().maxVersion());
+        statuses.forEach((node, latest) -> versions.put(node, latest.status.version()));
+
+        return versions;
+    }
+}

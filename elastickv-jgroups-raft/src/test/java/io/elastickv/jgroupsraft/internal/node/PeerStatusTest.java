@@ -1,0 +1,39 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class PeerStatusTest {
+
+    private static final PeerStatus STATUS =
+            new PeerStatus(2, -1, List.of("a", "b"), "z", Map.of("k", "v"), 3, 258, true);
+
+    private static final String GOLDEN = "01" + "0000000000000002" + "ffffffffffffffff" + "0002000161000162" + "00017a"
+            + "000100016b000176" + "0003" + "0000000000000102" + "01";
+
+    @Test
+    void theEncodingIsPinned() {
+        assertThat(HexFormat.of().formatHex(STATUS.encode())).isEqualTo(GOLDEN);
+    }
+
+    @Test
+    void fieldsOfLaterReleasesAreIgnored() {
+        assertThat(PeerStatus.decode(ByteBuffer.wrap(HexFormat.of().parseHex(GOLDEN + "abcd"))))
+                .isEqualTo(STATUS);
+    }
+
+    @Test
+    void everyTruncationIsRejected() {
+        byte[] bytes = STATUS.encode();
+        for (int length = 0; length < bytes.length; length++) {
+            ByteBuffer part = ByteBuffer.wrap(bytes, 0, length);
+            assertThatIllegalArgumentException().isThrownBy(() -> PeerStatus.decode(part));
+        }
+    }
+}
