@@ -62,13 +62,13 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Opens or creates a log with a cache of 1/32 of the heap, but at most 32 MiB. Pass the result to
+     * Opens or creates a log with a cache of 1/64 of the heap, but at most 8 MiB. Pass the result to
      * {@code RAFT.log(Log)}.
      *
      * @throws LogException if the log is damaged or cannot be read or written
      */
     public static SyncedLog open(NodeLogOptions options) {
-        return open(options, Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32));
+        return open(options, Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 64));
     }
 
     /** Like {@link #open(NodeLogOptions)}, but keeps up to {@code cacheBytes} of the newest entries in memory. */
@@ -173,11 +173,11 @@ public final class SyncedLog implements Log {
         return this;
     }
 
-    /** Returns the index of the first entry, or 0 if the log has never been compacted, as jgroups-raft expects. */
+    /** Returns the index of the first entry, or 0 if the log is empty. */
     @Override
     public long firstAppended() {
-        long base = extent.base();
-        return base == 0 ? 0 : base + 1;
+        Extent current = extent;
+        return current.last() == 0 ? 0 : current.base() + 1;
     }
 
     /** Returns the index of the last entry, or 0 if the log is empty. */

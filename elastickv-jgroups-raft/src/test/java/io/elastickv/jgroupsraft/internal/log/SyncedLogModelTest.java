@@ -119,7 +119,9 @@ class SyncedLogModelTest {
                 model = next;
             }
             assertThat(describe()).as(name).isEqualTo(model.describe());
-            assertThat(log.commitIndex()).as(name).isBetween(Math.max(0, log.firstAppended()), model.commit);
+            assertThat(log.commitIndex())
+                    .as(name)
+                    .isBetween(log.firstAppended() > 1 ? log.firstAppended() : 0, model.commit);
             model.commit = log.commitIndex();
         }
 

@@ -184,6 +184,14 @@ class SyncedLogTest {
     }
 
     @Test
+    void aLogThatIsReinitializedToItsFirstIndexStartsThere() {
+        log.reinitializeTo(1, entry(1, "s"));
+        cutPower();
+
+        assertThat(List.of(log.firstAppended(), log.commitIndex(), log.size())).containsOnly(1L);
+    }
+
+    @Test
     void afterAFullDiskNothingIsAcknowledgedAndNoIndexIsReused() {
         List<Throwable> failures = new ArrayList<>();
         log.onFailure(failures::add);
