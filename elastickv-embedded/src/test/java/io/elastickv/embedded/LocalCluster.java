@@ -252,9 +252,9 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Returns a builder for an additional node that does not vote. The caller closes the node. */
     public Elastickv clientBuilder(String name) {
-        Elastickv builder = base(name).seeds(seeds());
+        Elastickv builder = base(name);
         Path unused = directory.resolve(name + "-" + UUID.randomUUID());
-        settings.engine.configureClient(builder, memberNames(), "127.0.0.1", unused);
+        settings.engine.configureClient(builder, memberNames(), seeds(), "127.0.0.1", unused);
         return builder;
     }
 

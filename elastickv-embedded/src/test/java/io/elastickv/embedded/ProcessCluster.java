@@ -104,9 +104,9 @@ final class ProcessCluster implements AutoCloseable {
 
     /** Returns a builder for a node in this process that does not vote. */
     Elastickv clientBuilder(String name) {
-        Elastickv builder = Elastickv.builder().name(name).seeds(seeds());
+        Elastickv builder = Elastickv.builder().name(name);
         TestEngine.underTest()
-                .configureClient(builder, memberNames(), machines.addressOfClient(), directory.resolve(name));
+                .configureClient(builder, memberNames(), seeds(), machines.addressOfClient(), directory.resolve(name));
         return builder;
     }
 

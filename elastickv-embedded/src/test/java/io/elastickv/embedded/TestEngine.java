@@ -18,8 +18,9 @@ public interface TestEngine {
         public void configureMember(Elastickv builder, List<String> members) {}
 
         @Override
-        public void configureClient(Elastickv builder, List<String> members, String host, Path directory) {
-            builder.address(host, 0).storageless();
+        public void configureClient(
+                Elastickv builder, List<String> members, List<String> seeds, String host, Path directory) {
+            builder.address(host, 0).seeds(seeds).storageless();
         }
     };
 
@@ -44,8 +45,9 @@ public interface TestEngine {
      * Selects this engine for a node that sends requests but does not vote.
      *
      * @param members the names of the founding members
+     * @param seeds the addresses of the founding members
      * @param host the address at which the members reach the node
      * @param directory an unused directory, for an engine whose nodes always store data
      */
-    void configureClient(Elastickv builder, List<String> members, String host, Path directory);
+    void configureClient(Elastickv builder, List<String> members, List<String> seeds, String host, Path directory);
 }

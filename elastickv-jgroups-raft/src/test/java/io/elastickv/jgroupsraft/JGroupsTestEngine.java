@@ -25,8 +25,9 @@ public final class JGroupsTestEngine implements TestEngine {
 
     /** Configures a learner, which receives the log but does not vote. */
     @Override
-    public void configureClient(Elastickv builder, List<String> members, String host, Path directory) {
+    public void configureClient(
+            Elastickv builder, List<String> members, List<String> seeds, String host, Path directory) {
         configureMember(builder, members);
-        builder.address(host, FreePorts.choose()).dataDirectory(directory);
+        builder.address(host, FreePorts.choose()).join(seeds).dataDirectory(directory);
     }
 }
