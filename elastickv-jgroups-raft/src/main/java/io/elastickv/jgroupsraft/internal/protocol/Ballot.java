@@ -128,9 +128,10 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
+        // A voter that has lost its checkpoints may have entries without knowing its cluster.
         boolean otherCluster = voters.values().stream()
-                .map(voter -> voter.vote().members())
-                .anyMatch(members -> members.isFounded() && members.clusterId() != founded.clusterId());
+                .map(Voter::vote)
+                .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());
         return seats.size() == founders.seats().size() && !otherCluster ? founded : null;
     }
 }

@@ -68,8 +68,10 @@ final class Consensus {
         commitIndex = Math.min(log.last(), Math.max(raft.log().commitIndex(), Math.max(start.index(), log.base())));
         delivery = new Delivery(log, state, start.index());
         if (delivery.hasGap() && log.members().names().equals(List.of(self.name()))) {
-            throw new IllegalStateException("Node " + self.name() + " has lost the checkpoint at index " + log.base()
-                    + ", and no other member has a copy. Restore the node from a backup.");
+            throw new IllegalStateException(
+                    "Node " + self.name() + " cannot read its state, and no other member has a copy: "
+                            + state.recoveryProblems()
+                            + ". Restore the unreadable files from a copy, or import a backup into an empty node.");
         }
         snapshots = new Snapshots(this);
         following = new Following(this);
@@ -167,7 +169,6 @@ final class Consensus {
         log.rememberCommit(commitIndex);
         snapshots.tick();
         publishAndDeliver();
-        log.trimCache();
     }
 
     /** Publishes first, so that the state learns of a new term before it receives entries of that term. */

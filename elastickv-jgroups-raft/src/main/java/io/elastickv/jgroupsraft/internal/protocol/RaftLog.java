@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -20,22 +19,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol's view of the durable {@link Log}. New entries stay in memory until {@link #sync}, so that one write and
- * one fsync cover all entries of a step. The class also caches the newest entries, and knows the term and the members
- * at every index without reading the disk.
+ * one fsync cover all entries of a step. The class also knows the term and the members at every index without reading
+ * the disk.
  *
  * <p>The log holds the entries after {@link #base()}. Of the entry at the base, only the term is known.
  */
 final class RaftLog {
 
-    private static final long CACHE_BYTES = 4 << 20;
     private static final int ENTRY_OVERHEAD_BYTES = 96;
 
     private final Log disk;
     private final NavigableMap<Long, Long> termsByFirstIndex = new TreeMap<>();
     private final NavigableMap<Long, Members> membersByIndex = new TreeMap<>();
-    private final Map<Long, LogEntry> cache = new HashMap<>();
-    private long firstCached;
-    private long cachedBytes;
+    private final List<LogEntry> unsynced = new ArrayList<>();
     private long diskBytes;
     private long base;
     private long durable;
@@ -46,7 +42,6 @@ final class RaftLog {
         this.disk = disk;
         last = durable = disk.lastAppended();
         diskBytes = disk.sizeInBytes();
-        firstCached = last + 1;
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal()) {
             // The real first entry, unlike the placeholder that a snapshot leaves, holds the founding members.
@@ -139,7 +134,7 @@ final class RaftLog {
         List<LogEntry> entries = new ArrayList<>();
         long bytes = 0;
         for (long index = from; index <= to && bytes < maxBytes; index++) {
-            LogEntry entry = index >= firstCached ? Objects.requireNonNull(cache.get(index)) : read(index);
+            LogEntry entry = index > durable ? unsynced.get((int) (index - durable - 1)) : read(index);
             entries.add(entry);
             bytes += weight(entry);
         }
@@ -149,9 +144,8 @@ final class RaftLog {
     /** Appends an entry in memory, and returns its index. */
     long append(LogEntry entry) {
         record(last + 1, entry);
-        cache.put(++last, entry);
-        cachedBytes += weight(entry);
-        return last;
+        unsynced.add(entry);
+        return ++last;
     }
 
     /** Makes all entries durable. */
@@ -159,19 +153,13 @@ final class RaftLog {
         if (durable == last) {
             return;
         }
-        LogEntry[] entries = entries(durable + 1, last, Long.MAX_VALUE).toArray(new LogEntry[0]);
+        LogEntry[] entries = unsynced.toArray(new LogEntry[0]);
         if (disk.append(durable + 1, LogEntries.create(entries)) != last) {
             throw new IllegalStateException("The log did not store the entries up to index " + last + ".");
         }
+        unsynced.clear();
         durable = last;
         diskBytes = disk.sizeInBytes();
-    }
-
-    /** Drops the oldest durable entries from memory until the cache is within its limit. */
-    void trimCache() {
-        while (cachedBytes > CACHE_BYTES && firstCached <= durable) {
-            uncache(firstCached++);
-        }
     }
 
     /** Removes the entry at {@code index} and all later entries. */
@@ -180,11 +168,8 @@ final class RaftLog {
             disk.deleteAllEntriesStartingFrom(index);
             durable = index - 1;
         }
-        for (long i = Math.max(index, firstCached); i <= last; i++) {
-            uncache(i);
-        }
+        unsynced.subList((int) (index - durable - 1), unsynced.size()).clear();
         last = index - 1;
-        firstCached = Math.min(firstCached, index);
         termsByFirstIndex.tailMap(index, true).clear();
         membersByIndex.tailMap(index, true).clear();
     }
@@ -223,12 +208,9 @@ final class RaftLog {
         } catch (Exception e) {
             throw new IllegalStateException("The log could not be reset to index " + point.index() + ".", e);
         }
-        cache.clear();
-        cachedBytes = 0;
         termsByFirstIndex.clear();
         membersByIndex.clear();
         last = durable = point.index();
-        firstCached = last + 1;
         moveBase(point.index(), point.term(), point.members());
     }
 
@@ -239,17 +221,10 @@ final class RaftLog {
         termsByFirstIndex.put(index, term);
         membersByIndex.headMap(index, false).clear();
         membersByIndex.put(index, members);
-        while (firstCached <= index) {
-            uncache(firstCached++);
-        }
     }
 
     private Map.Entry<Long, Long> termRun(long index) {
         return Objects.requireNonNull(termsByFirstIndex.floorEntry(index));
-    }
-
-    private void uncache(long index) {
-        cachedBytes -= weight(Objects.requireNonNull(cache.remove(index)));
     }
 
     private void record(long index, LogEntry entry) {

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The state that {@link SafeRaft} replicates. All methods except {@link #startingPoint} are called on the protocol's
- * thread, one at a time, and must not block. If a method throws an exception, the protocol stops.
+ * The state that {@link SafeRaft} replicates. Once the protocol runs, all methods are called on the protocol's thread,
+ * one at a time, and must not block. If a method throws an exception, the protocol stops.
  */
 public interface ReplicatedState {
 
@@ -14,6 +14,11 @@ public interface ReplicatedState {
      * Called once, by the thread that starts the protocol. Delivery begins with the entry after this position.
      */
     SnapshotPoint startingPoint();
+
+    /** Describes the checkpoints that could not be read at the start, for error messages. */
+    default String recoveryProblems() {
+        return "there is no checkpoint";
+    }
 
     /**
      * Receives the next committed entries, in order and without gaps. The state reports its progress with

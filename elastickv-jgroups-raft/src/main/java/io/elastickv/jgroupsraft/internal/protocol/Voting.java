@@ -90,8 +90,9 @@ final class Voting {
         if (poll.preVote() > 0) {
             if (node.leader() == null && node.now() >= electionEndsAt) {
                 node.send(message.from(), ownVote(poll.preVote()));
-                if (rank(message.from()) < rank(node.address())) {
+                if (preVotes != null && rank(message.from()) < rank(node.address())) {
                     // Two coordinators that start the same term would split the votes.
+                    problem = preVotes.problem();
                     preVotes = null;
                 }
             }
