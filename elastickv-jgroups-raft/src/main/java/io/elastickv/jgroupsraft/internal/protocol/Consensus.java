@@ -173,8 +173,14 @@ final class Consensus {
 
     /** Publishes first, so that the state learns of a new term before it receives entries of that term. */
     private void publishAndDeliver() {
-        raft.publish(this);
+        publish();
         delivery.deliver(commitIndex);
+    }
+
+    private void publish() {
+        if (raft.observe(this)) {
+            state.statusChanged(raft.status());
+        }
     }
 
     private void replicate() {
@@ -342,6 +348,6 @@ final class Consensus {
         forgetLeader();
         delivery.abandonAfter(0);
         handOver.abort("The node has stopped.");
-        raft.publish(this);
+        publish();
     }
 }

@@ -3,10 +3,13 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jgroups.Address;
+import org.jgroups.protocols.raft.Log;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.Options;
+import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
 
     private volatile RaftStatus status = RaftStatus.INITIAL;
+    private volatile Observation observed = Observation.NONE;
     private volatile boolean started;
 
     GuardedRaft() {
@@ -32,6 +36,73 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     /** Returns what this node knows about its group. Thread-safe. */
     public RaftStatus status() {
         return status;
+    }
+
+    /** Returns the progress of the other nodes if this node is the leader, and otherwise an empty list. */
+    public List<FollowerProgress> followers() {
+        return observed.followers();
+    }
+
+    /** Returns an explanation for operators of why this node knows no leader, or null if it knows one. */
+    public @Nullable String electionProblem() {
+        return observed.electionProblem();
+    }
+
+    /** Returns the address of a node that has sent this node a message and is in the view, or null. */
+    public @Nullable Address addressOf(String raftId) {
+        return observed.addresses().get(raftId);
+    }
+
+    /** Returns the index of the oldest entry that this node can send to a follower. */
+    public long firstIndex() {
+        return observed.base() + 1;
+    }
+
+    @Override
+    public long lastAppended() {
+        return observed.lastIndex();
+    }
+
+    @Override
+    public long commitIndex() {
+        return observed.commitIndex();
+    }
+
+    /** Returns the coordinator to which this node has sent its vote in this term and since its start, or null. */
+    @Override
+    public @Nullable Address votedFor() {
+        return observed.votedFor();
+    }
+
+    @Override
+    public long currentLogSize() {
+        return observed.logBytes();
+    }
+
+    @Override
+    public long logSizeInBytes() {
+        return observed.logBytes();
+    }
+
+    @Override
+    public long logSize() {
+        Observation now = observed;
+        return now.lastIndex() - now.base();
+    }
+
+    @Override
+    public int requestTableSize() {
+        Observation now = observed;
+        return status().leading() ? (int) (now.lastIndex() - now.commitIndex()) : 0;
+    }
+
+    @Override
+    public String dumpCommitTable() {
+        return status().leading() ? followers().stream().map(f -> "\n" + f).collect(Collectors.joining()) : "n/a";
+    }
+
+    boolean isCoordinating() {
+        return observed.coordinating();
     }
 
     @Override
@@ -102,7 +173,21 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return this;
     }
 
-    /** Does nothing, because {@link RaftLog} has a cache that is limited in bytes. */
+    @Override
+    public RAFT log(Log replacement) {
+        throw refused("Replacing the log", "The log is in the node's data directory.");
+    }
+
+    /** Accepts only null, which a {@code RaftHandle} that is used for monitoring or member changes passes. */
+    @Override
+    public RAFT stateMachine(@Nullable StateMachine machine) {
+        if (machine != null) {
+            throw refused("Setting a state machine", "Pass null, and use the store's API.");
+        }
+        return this;
+    }
+
+    /** Does nothing, because the log has its own cache, which is limited in bytes. */
     @Override
     public void enableLogCache() {}
 
@@ -136,8 +221,13 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return started;
     }
 
-    /** Publishes the status, and returns whether it has changed. */
-    boolean publish(RaftStatus next) {
+    /** Publishes the node's values to other threads, and returns whether the status has changed. */
+    boolean observe(Consensus consensus) {
+        observed = Observation.of(consensus);
+        last_appended = observed.lastIndex();
+        commit_index = observed.commitIndex();
+        curr_log_size = observed.logBytes();
+        RaftStatus next = consensus.status();
         if (next.equals(status)) {
             return false;
         }

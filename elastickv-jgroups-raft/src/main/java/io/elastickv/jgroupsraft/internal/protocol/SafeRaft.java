@@ -3,7 +3,6 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
 import java.time.Duration;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +12,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
-import java.util.stream.Collectors;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.View;
@@ -47,7 +45,6 @@ public final class SafeRaft extends GuardedRaft {
 
     private final StepRunner steps = new StepRunner();
     private final AtomicBoolean reportedBadMessage = new AtomicBoolean();
-    private volatile Observation observed = Observation.NONE;
     private @Nullable ReplicatedState state;
     private long storageId;
     private Timing timing = Timing.DEFAULT;
@@ -148,8 +145,7 @@ public final class SafeRaft extends GuardedRaft {
         Consensus consensus = new Consensus(this, election, new Identity(raft_id, storageId), timing, random, state);
         storeTerm(consensus.term());
         markStarted();
-        publish(consensus.status());
-        observed = Observation.of(consensus);
+        observe(consensus);
         execute(() -> consensus.state.statusChanged(status()));
         steps.start(consensus, nanoClock, manual || synchronous ? null : threads);
     }
@@ -226,72 +222,9 @@ public final class SafeRaft extends GuardedRaft {
         return steps.failure();
     }
 
-    /** Returns the progress of the other nodes if this node is the leader, and otherwise an empty list. */
-    public List<FollowerProgress> followers() {
-        return observed.followers();
-    }
-
-    /** Returns an explanation for operators of why this node knows no leader, or null if it knows one. */
-    public @Nullable String electionProblem() {
-        return observed.electionProblem();
-    }
-
-    /** Returns the address of a node that has sent this node a message and is in the view, or null. */
-    public @Nullable Address addressOf(String raftId) {
-        return observed.addresses().get(raftId);
-    }
-
-    /** Returns the index of the oldest entry that this node can send to a follower. */
-    public long firstIndex() {
-        return observed.base() + 1;
-    }
-
-    @Override
-    public long lastAppended() {
-        return observed.lastIndex();
-    }
-
-    @Override
-    public long commitIndex() {
-        return observed.commitIndex();
-    }
-
-    /** Returns the coordinator to which this node has sent its vote in this term and since its start, or null. */
-    @Override
-    public @Nullable Address votedFor() {
-        return observed.votedFor();
-    }
-
-    @Override
-    public long currentLogSize() {
-        return observed.logBytes();
-    }
-
-    @Override
-    public long logSizeInBytes() {
-        return observed.logBytes();
-    }
-
-    @Override
-    public long logSize() {
-        Observation now = observed;
-        return now.lastIndex() - now.base();
-    }
-
-    @Override
-    public int requestTableSize() {
-        Observation now = observed;
-        return status().leading() ? (int) (now.lastIndex() - now.commitIndex()) : 0;
-    }
-
     @Override
     public int processingQueueSize() {
         return steps.queueSize();
-    }
-
-    @Override
-    public String dumpCommitTable() {
-        return status().leading() ? followers().stream().map(f -> "\n" + f).collect(Collectors.joining()) : "n/a";
     }
 
     @Override
@@ -424,10 +357,6 @@ public final class SafeRaft extends GuardedRaft {
         return foundingCondition.getAsBoolean();
     }
 
-    boolean isCoordinating() {
-        return observed.coordinating();
-    }
-
     void send(Message message) {
         try {
             down_prot.down(message);
@@ -459,16 +388,5 @@ public final class SafeRaft extends GuardedRaft {
                     + Objects.requireNonNullElse(consensus.leaderName(), "unknown") + "."));
         }
         return consensus.leadership();
-    }
-
-    /** Tells other threads and the state what has changed. */
-    void publish(Consensus consensus) {
-        observed = Observation.of(consensus);
-        last_appended = observed.lastIndex();
-        commit_index = observed.commitIndex();
-        curr_log_size = observed.logBytes();
-        if (publish(consensus.status())) {
-            consensus.state.statusChanged(status());
-        }
     }
 }
