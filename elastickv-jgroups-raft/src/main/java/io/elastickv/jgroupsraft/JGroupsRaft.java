@@ -28,7 +28,7 @@ import org.jgroups.JChannel;
  * node.awaitReady(Duration.ofSeconds(30)); // Returns once b and c have started too.
  * }</pre>
  *
- * <p>The cluster has one Raft group, which appears as shard 0, and every node stores all data. Choose this engine if
+ * <p>The cluster has one Raft group, which appears as shard 0, and every member stores all data. Choose this engine if
  * the application already runs JGroups or uses the tools of jgroups-raft. Choose the built-in default engine if the
  * data or the load must be spread over several nodes.
  *
@@ -43,6 +43,9 @@ import org.jgroups.JChannel;
  * node.admin().removeReplica(0, "a", Duration.ofSeconds(30));
  * }</pre>
  *
+ * <p>A {@linkplain Elastickv#storageless() storage-less} node only forwards requests. It learns the members from the
+ * cluster, so the names that it passes to {@link #members} do not matter.
+ *
  * <p>The methods of {@link ClusterAdmin} that split, merge or balance shards are not available with this engine.
  *
  * <h2>Network</h2>
@@ -52,7 +55,7 @@ import org.jgroups.JChannel;
  * a JGroups configuration to {@link #stack}, or a channel to {@link #channel}.
  *
  * <p>{@link Elastickv#start()} throws an {@link IllegalArgumentException} if the builder has a setting that this engine
- * cannot honor, such as {@link Elastickv#storageless()}.
+ * cannot honor, such as {@link Elastickv#scaling}.
  *
  * <p>Instances are immutable and thread-safe. An instance without a {@linkplain #channel channel} can start any number
  * of nodes.

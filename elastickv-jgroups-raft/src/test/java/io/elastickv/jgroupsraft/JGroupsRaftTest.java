@@ -52,7 +52,9 @@ class JGroupsRaftTest {
             @Override
             public void nodeReleased(String node) {}
         };
-        assertRefused("storageless", builder().storageless().seeds("127.0.0.1:7801"));
+        assertThatIllegalArgumentException()
+                .isThrownBy(builder().storageless().seeds("127.0.0.1:7801")::start)
+                .withMessageContaining("members store data");
         assertRefused("scaling", stored().scaling(ScalingPolicy.of(1000, 3, 5), provisioner));
         assertRefused(
                 "founder",

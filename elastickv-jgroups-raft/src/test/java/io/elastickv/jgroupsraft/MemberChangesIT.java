@@ -96,6 +96,38 @@ class MemberChangesIT {
     }
 
     @Test
+    void aStoragelessNodeFollowsTheLeaderAndTheMembers() {
+        try (NamedNodes nodes = new NamedNodes(directory, 4)) {
+            ElastickvNode client = nodes.startClient("client");
+            assertThatThrownBy(() -> client.awaitReady(BRIEF)).hasMessageContaining("no node of a running cluster");
+            nodes.found("a", "b", "c");
+            assertThat(client.store().increment(COUNTER, 1)).isEqualTo(1);
+            assertThat(client.cluster().clusterId())
+                    .isEqualTo(nodes.get("a").cluster().clusterId());
+            await().atMost(PATIENCE)
+                    .until(() -> client.cluster().readiness("client", PATIENCE).isReady());
+            await().until(() -> client.cluster().loads(PATIENCE).nodes().size() == 3);
+            await().untilAsserted(() -> assertThatThrownBy(() -> client.admin().addReplica(0, "client", BRIEF))
+                    .isInstanceOf(InvalidRequestException.class)
+                    .hasMessageContaining("storage-less"));
+
+            nodes.start("d", "a", "b", "c");
+            client.admin().addReplica(0, "d", PATIENCE);
+            client.admin().transferLeadership(0, "a", PATIENCE);
+            client.admin().drainNode("a", PATIENCE);
+            nodes.stop("a");
+            assertThat(client.cluster().shardOfSlot(0).replicas()).containsExactly("b", "c", "d");
+            assertThat(client.store().increment(COUNTER, 1)).isEqualTo(2);
+
+            nodes.stop("b");
+            nodes.stop("c");
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> client.awaitReady(BRIEF))
+                            .hasMessageContaining("[b, c] are not in the JGroups view"));
+        }
+    }
+
+    @Test
     void changesThatWouldCostTheMajorityDoNotTakeEffect() {
         try (NamedNodes nodes = new NamedNodes(directory, 3)) {
             nodes.found("a", "b", "c");

@@ -35,11 +35,25 @@ final class NamedNodes implements AutoCloseable {
         return Elastickv.builder()
                 .name(name)
                 .port(portOf(name))
-                .seeds(ports.stream().map(port -> "127.0.0.1:" + port).toList())
+                .seeds(seeds())
                 .dataDirectory(directory.resolve(name))
                 .storage(StorageEngine.HEAP)
                 .requestTimeout(PATIENCE)
                 .replication(JGroupsRaft.members(founders));
+    }
+
+    /** Starts a storage-less node on a port that the operating system chooses. */
+    ElastickvNode startClient(String name) {
+        return start(Elastickv.builder()
+                .name(name)
+                .seeds(seeds())
+                .storageless()
+                .requestTimeout(PATIENCE)
+                .replication(JGroupsRaft.members("unknown")));
+    }
+
+    private List<String> seeds() {
+        return ports.stream().map(port -> "127.0.0.1:" + port).toList();
     }
 
     ElastickvNode start(String name, String... founders) {

@@ -7,6 +7,7 @@ import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +19,19 @@ final class Diagnosis {
     private final EngineSettings settings;
     private final Roster roster;
     private final RaftChannel channel;
-    private final SafeRaft raft;
+    private final Supplier<RaftStatus> group;
 
-    Diagnosis(String self, EngineSettings settings, Roster roster, RaftChannel channel, SafeRaft raft) {
+    /** Null if the node is storage-less. */
+    private final @Nullable SafeRaft raft;
+
+    Diagnosis(
+            String self,
+            EngineSettings settings,
+            Roster roster,
+            RaftChannel channel,
+            Supplier<RaftStatus> group,
+            @Nullable SafeRaft raft) {
+        this.group = group;
         this.self = self;
         this.settings = settings;
         this.roster = roster;
@@ -30,6 +41,11 @@ final class Diagnosis {
 
     /** Describes why this node has not entered a cluster. */
     String startup() {
+        if (raft == null) {
+            return withNetworkProblems(
+                    "no node of a running cluster is in the JGroups view; check the seeds, and that the cluster uses the jgroups-raft engine with the cluster name \""
+                            + settings.clusterName() + "\"");
+        }
         List<String> founders = settings.members();
         List<String> formed = roster.view().stream().filter(this::hasCluster).toList();
         if (!formed.isEmpty()) {
@@ -39,7 +55,7 @@ final class Diagnosis {
         List<String> problems = new ArrayList<>();
         for (String node : roster.view()) {
             PeerStatus status = roster.status(node);
-            if (status != null && !status.founders().equals(founders)) {
+            if (status != null && !status.storageless() && !status.founders().equals(founders)) {
                 problems.add("the nodes disagree about the founding members: node " + self + " has " + founders
                         + " and node " + node + " has " + status.founders()
                         + "; pass the same names to JGroupsRaft.members on all nodes");
@@ -59,7 +75,7 @@ final class Diagnosis {
 
     private boolean hasCluster(String node) {
         PeerStatus status = roster.status(node);
-        return status != null && status.hasCluster();
+        return status != null && status.hasClusterData();
     }
 
     private List<String> absent(List<String> nodes) {
@@ -72,13 +88,13 @@ final class Diagnosis {
     @Nullable
     String missingLeader() {
         String majority = missingMajority();
-        return majority != null ? majority : raft.electionProblem();
+        return majority != null || raft == null ? majority : raft.electionProblem();
     }
 
     /** Describes why the group cannot have a leader, or returns null if this node knows no such reason. */
     @Nullable
     String missingMajority() {
-        RaftStatus status = raft.status();
+        RaftStatus status = group.get();
         Members members = status.members();
         if (status.leader() != null || members.clusterId() == 0) {
             return null;
@@ -91,7 +107,7 @@ final class Diagnosis {
         int available = 0;
         for (String member : members.names()) {
             PeerStatus peer = roster.status(member);
-            if (member.equals(self) ? !status.voter() : peer != null && !peer.hasCluster()) {
+            if (member.equals(self) ? !status.voter() : peer != null && !peer.hasClusterData()) {
                 problems.add("node " + member + " has an empty or new data directory and cannot vote yet");
             } else if (!absent.contains(member)) {
                 available++;

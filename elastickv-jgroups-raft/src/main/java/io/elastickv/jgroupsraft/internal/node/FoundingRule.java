@@ -41,6 +41,8 @@ final class FoundingRule implements BooleanSupplier {
         if (joins || !connected || System.nanoTime() - connectedNanos < listeningNanos) {
             return false;
         }
-        return roster.view().stream().map(roster::status).allMatch(status -> status != null && !status.hasCluster());
+        return roster.view().stream()
+                .map(roster::status)
+                .allMatch(status -> status != null && !status.hasClusterData());
     }
 }

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
+import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
@@ -17,6 +18,8 @@ import java.util.Set;
 
 /** Changes the members and the leader of the only group, and refuses the changes that need several groups. */
 final class GroupAdmin extends AbstractClusterAdmin {
+
+    private static final long LOCAL_VIEW_NANOS = 2_000_000_000L;
 
     private final Roster roster;
 
@@ -33,12 +36,31 @@ final class GroupAdmin extends AbstractClusterAdmin {
 
     @Override
     public void addReplica(int shardId, String node, Duration timeout) {
+        long deadlineNanos = deadline(timeout);
         super.addReplica(shardId, checked(node), timeout);
+        awaitLocalView(node, true, deadlineNanos);
     }
 
     @Override
     public void removeReplica(int shardId, String node, Duration timeout) {
+        long deadlineNanos = deadline(timeout);
         super.removeReplica(shardId, checked(node), timeout);
+        awaitLocalView(node, false, deadlineNanos);
+    }
+
+    /**
+     * Gives this node a moment to learn of a completed change, so that the caller sees the change in the cluster view.
+     * A node that is far behind does not delay the caller for long.
+     */
+    private void awaitLocalView(String node, boolean member, long deadlineNanos) {
+        long startNanos = System.nanoTime();
+        long waitNanos = Math.min(deadlineNanos - startNanos, LOCAL_VIEW_NANOS);
+        while (route(GroupRoute.GROUP).replicas().contains(node) != member
+                && System.nanoTime() - startNanos < waitNanos) {
+            if (!Waiting.pause(2)) {
+                return;
+            }
+        }
     }
 
     private static String checked(String node) {

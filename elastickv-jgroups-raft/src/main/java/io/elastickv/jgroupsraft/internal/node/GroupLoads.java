@@ -10,10 +10,9 @@ import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.jgroupsraft.internal.replica.JGroupsShard;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures this node's load, and collects the measurements of all nodes on demand. Nothing is sent unless an
@@ -21,38 +20,35 @@ import java.util.function.LongSupplier;
  */
 final class GroupLoads {
 
-    private final LoadReporter reporter;
+    private final @Nullable LoadReporter reporter;
     private final Roster roster;
     private final ControlClient control;
     private final LongSupplier wallMillis;
-    private volatile LoadReport latest;
+    private volatile @Nullable LoadReport latest;
 
-    /** Takes the first measurement and registers the handler that sends measurements to other nodes. */
+    /**
+     * Takes the first measurement and registers the handler that sends measurements to other nodes.
+     *
+     * @param reporter measures the local replica, or is null if the node is storage-less
+     */
     GroupLoads(
-            String self,
-            JGroupsShard shard,
-            LongSupplier freeBytes,
-            Rpc rpc,
-            Roster roster,
-            ControlClient control,
-            LongSupplier wallMillis) {
-        this.reporter = new LoadReporter(
-                self,
-                () -> List.of(shard.metered(shard.checkpoints().liveBytes())),
-                freeBytes,
-                () -> Double.NaN,
-                System::nanoTime);
+            @Nullable LoadReporter reporter, Rpc rpc, Roster roster, ControlClient control, LongSupplier wallMillis) {
+        this.reporter = reporter;
         this.roster = roster;
         this.control = control;
         this.wallMillis = wallMillis;
-        this.latest = reporter.report(wallMillis.getAsLong());
-        rpc.register(
-                RpcMethods.LOAD_REPORT, (from, payload, responder) -> responder.reply(LoadReportCodec.encode(latest)));
+        measure();
+        rpc.register(RpcMethods.LOAD_REPORT, (from, payload, responder) -> {
+            LoadReport report = latest;
+            responder.reply(report == null ? new byte[0] : LoadReportCodec.encode(report));
+        });
     }
 
     /** Ends the current measurement. One thread must call this method once per second. */
     void measure() {
-        latest = reporter.report(wallMillis.getAsLong());
+        if (reporter != null) {
+            latest = reporter.report(wallMillis.getAsLong());
+        }
     }
 
     ClusterLoads loads(Duration timeout) {
@@ -69,10 +65,10 @@ final class GroupLoads {
     private LoadTable collect(Duration timeout, long nowMillis) {
         long deadlineNanos = AbstractClusterAdmin.deadline(timeout);
         LoadTable table = new LoadTable();
-        table.put(latest, nowMillis);
-        for (String node : roster.view()) {
+
+        for (String node : roster.up()) {
             byte[] report = control.ask(node, RpcMethods.LOAD_REPORT, new byte[0], deadlineNanos);
-            if (report != null) {
+            if (report != null && report.length > 0) {
                 table.put(LoadReportCodec.decode(report), nowMillis);
             }
         }

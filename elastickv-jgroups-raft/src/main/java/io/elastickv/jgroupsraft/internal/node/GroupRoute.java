@@ -6,6 +6,7 @@ import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupListener;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -45,6 +46,7 @@ final class GroupRoute implements GroupListener {
     private @Nullable LocalShard shard;
     private long term;
     private @Nullable String leader;
+    private ClusterEvent.LeaderChanged announced = new ClusterEvent.LeaderChanged(GROUP, 0, Optional.empty());
     private long membersEpoch;
     private boolean usesLocalReplica;
 
@@ -69,32 +71,39 @@ final class GroupRoute implements GroupListener {
         this.failure = failure;
     }
 
-    /** Opens the router, which starts the operations that have been waiting. Must be called only once. */
-    void open(LocalShard local) {
+    /**
+     * Opens the router, which starts the operations that have been waiting. Must be called only once.
+     *
+     * @param local the local replica, or null if the node is storage-less
+     */
+    void open(EventLoop loop, @Nullable LocalShard local) {
         shard = local;
-        router.open(
-                List.of(new Claim(GROUP, JGroupsShard.EPOCH, List.of(ALL_SLOTS), roster.members())),
-                group -> local.loop());
+        router.open(List.of(new Claim(GROUP, JGroupsShard.EPOCH, List.of(ALL_SLOTS), roster.members())), group -> loop);
         publishMembers();
-        publishLeader();
     }
 
     @Override
     public void leaderChanged(int groupId, long newTerm, @Nullable String newLeader) {
         term = newTerm;
         leader = newLeader;
+        ShardRoute route = router.route(GROUP);
+        if (route != null && leader == null) {
+            route.lost(term);
+        }
         changed.run();
-        publishLeader();
     }
 
-    private void publishLeader() {
-        ShardRoute route = router.route(GROUP);
-        if (route != null && (leader == null ? route.lost(term) : route.learn(term, leader))) {
+    private void publishLeader(ShardRoute route) {
+        if (leader != null) {
+            // The router forgets a leader after a failed request, so the leader is repeated even if it is unchanged.
+            route.learn(term, leader);
+        }
+        ClusterEvent.LeaderChanged current = new ClusterEvent.LeaderChanged(GROUP, term, Optional.ofNullable(leader));
+        if (!current.equals(announced)) {
+            announced = current;
             LOG.debug("node {}: the leader in term {} is {}", self, term, leader);
-            events.fire(
-                    new ClusterEvent.LeaderChanged(GROUP, term, Optional.ofNullable(leader)),
-                    new ClusterEvent.ShardStateChanged(
-                            GROUP, leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING));
+            ShardInfo.State state = leader == null ? ShardInfo.State.NO_LEADER : ShardInfo.State.SERVING;
+            events.fire(current, new ClusterEvent.ShardStateChanged(GROUP, state));
         }
     }
 
@@ -105,7 +114,7 @@ final class GroupRoute implements GroupListener {
         if (now.isEmpty()) {
             return;
         }
-        roster.membersChanged(now);
+        roster.membersChanged(committed);
         boolean first = membersEpoch == 0;
         membersEpoch = committed.version() + 1;
         publishMembers();
@@ -135,17 +144,27 @@ final class GroupRoute implements GroupListener {
     }
 
     /**
-     * Tells the router whether requests may use the local replica. A replica that does not vote, or that waits for a
-     * snapshot, may be far behind and would delay the requests.
+     * Tells the router who leads, and whether requests may use the local replica. A replica that does not vote, or that
+     * waits for a snapshot, may be far behind and would delay the requests.
      */
     void update(RaftStatus raft) {
-        if (shard == null) {
+        ShardRoute route = router.route(GROUP);
+        if (route == null) {
             return;
         }
-        ReplicaStatus local = shard.group().status();
+        if (shard != null) {
+            offerReplica(shard, raft);
+        }
+        if (!router.isShutDown()) {
+            publishLeader(route);
+        }
+    }
+
+    private void offerReplica(LocalShard replica, RaftStatus raft) {
+        ReplicaStatus local = replica.group().status();
         boolean usable = !local.failed() && (raft.leading() || (raft.voter() && !local.stateLost()));
         if (usable && !usesLocalReplica) {
-            router.localAdded(GROUP, shard.endpoint());
+            router.localAdded(GROUP, replica.endpoint());
         } else if (!usable && usesLocalReplica) {
             router.localGone(GROUP);
         }

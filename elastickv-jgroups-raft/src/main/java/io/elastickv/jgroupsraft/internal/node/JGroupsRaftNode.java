@@ -6,11 +6,9 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.AbstractNode;
 import io.elastickv.embedded.internal.node.Lifecycle;
 import io.elastickv.embedded.internal.node.NodeServices;
-import io.elastickv.embedded.internal.node.NodeStorage;
 import io.elastickv.embedded.internal.node.ServiceContext;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
@@ -22,17 +20,16 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
-import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.jgroupsraft.internal.channel.ChannelRpc;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
-import io.elastickv.jgroupsraft.internal.protocol.SafeElection;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import io.elastickv.jgroupsraft.internal.replica.JGroupsShard;
-import io.elastickv.jgroupsraft.internal.replica.ReplicaContext;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -40,9 +37,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,27 +54,25 @@ public final class JGroupsRaftNode extends AbstractNode {
     private static final Logger LOG = LoggerFactory.getLogger(JGroupsRaftNode.class);
     private static final long POLL_MILLIS = 100;
     private static final long STATUS_MILLIS = 1000;
-    private static final long LOCK_RENEWAL_MILLIS = 500;
     private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
-    private static final long HAND_OVER_MILLIS = 1000;
 
     private final NodeConfig config;
     private final Lifecycle lifecycle;
-    private final EngineDirectory directory;
     private final RaftChannel channel;
-    private final SafeRaft raft = new SafeRaft();
     private final NodeThreads threads;
     private final EventDispatcher events;
     private final MajorityClock clock;
     private final EventLoop loop;
     private final Router router;
     private final Roster roster;
-    private final Diagnosis diagnosis;
-    private final FoundingRule founding;
     private final GroupRoute route;
-    private final JGroupsShard shard;
+
+    /** Null if the node is storage-less, in which case {@link #remote} follows the group instead. */
+    private final @Nullable GroupStorage storage;
+
+    private final RemoteGroup remote;
+    private final Diagnosis diagnosis;
     private final NodeServices services;
-    private final MemoryGuard memory;
     private final GroupLoads loads;
     private final GroupView view;
 
@@ -95,53 +87,39 @@ public final class JGroupsRaftNode extends AbstractNode {
         this.lifecycle = new Lifecycle(self);
         this.channel = new RaftChannel(config, settings.source(), settings.clusterName());
         undo.accept(channel);
-        this.directory = EngineDirectory.open(
-                Objects.requireNonNull(config.storage().dataDirectory()),
-                self,
-                config.storage().segmentBytes());
-        undo.accept(directory);
         this.threads = new NodeThreads(self, () -> false);
         undo.accept(threads);
         Callbacks callbacks = new Callbacks(config, threads);
         this.events = new EventDispatcher(callbacks.executor());
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
         this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
+        ChannelRpc rpc = channel.rpc();
         this.loop = new EventLoop(
-                "elastickv-" + self + "-loop-0",
-                null,
-                clock,
-                new LoopSurroundings(channel.rpc(), callbacks.completing()));
-
-        Rpc rpc = channel.rpc();
+                "elastickv-" + self + "-loop-0", null, clock, new LoopSurroundings(rpc, callbacks.completing()));
         this.router = new Router(
                 self, rpc, config.calls().maxOperations(), config.calls().maxOperationBytes());
         undo.accept(() -> router.shutDown("the node did not start"));
         this.roster =
-                new Roster(config, settings.members(), channel, this::clusterId, clock, events, router.fullNodes());
-        this.diagnosis = new Diagnosis(self, settings, roster, channel, raft);
-        this.founding = new FoundingRule(config, settings, roster);
-        this.route = new GroupRoute(self, router, roster, events, this::updateRoute, this::failSoon);
-        this.shard = JGroupsShard.recover(new ReplicaContext(
-                config,
-                directory.files(),
-                directory.checkpoints(),
-                directory.log().nodeLog(),
-                loop,
-                rpc,
-                threads,
-                route));
-        undo.accept(shard);
+                new Roster(config, settings.members(), channel, this::raftStatus, clock, events, router.fullNodes());
+        this.route = new GroupRoute(self, router, roster, events, this::groupChanged, this::failSoon);
+        this.remote = new RemoteGroup(roster, route);
+        this.storage = config.storageless() ? null : new GroupStorage(config, loop, rpc, threads, route);
+        if (storage != null) {
+            undo.accept(storage);
+            new LeaderRequests(self, storage.raft, roster, router.fullNodes()).register(rpc);
+        }
+        this.diagnosis =
+                new Diagnosis(self, settings, roster, channel, this::raftStatus, storage == null ? null : storage.raft);
 
         ClusterVersion version = new ClusterVersion();
         version.raise(ClusterVersion.CURRENT);
         router.activated(ClusterVersion.CURRENT);
-        ServiceContext context = new ServiceContext(
-                config, rpc, router, Map.of(GroupRoute.GROUP, shard), threads, callbacks, version, this::clusterIdText);
+        Map<Integer, LocalShard> shards = storage == null ? Map.of() : Map.of(GroupRoute.GROUP, storage.shard);
+        ServiceContext context =
+                new ServiceContext(config, rpc, router, shards, threads, callbacks, version, this::clusterIdText);
         this.services = new NodeServices(context);
-        this.memory = MemoryGuard.of(self, config.engine(), config.storage().memoryLimit());
         ControlClient control = new ControlClient(rpc);
-        new LeaderRequests(self, raft, roster, router.fullNodes()).register(rpc);
-        this.loads = new GroupLoads(self, shard, directory::freeBytes, rpc, roster, control, steady);
+        this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
         GroupAdmin admin = new GroupAdmin(self, router, services.store(), control, roster);
         this.view = new GroupView(context, control, events, admin, roster, diagnosis, loads, lifecycle::failure);
     }
@@ -178,50 +156,24 @@ public final class JGroupsRaftNode extends AbstractNode {
 
     private void begin(EngineSettings settings) {
         loop.start();
-        Duration electionTimeout = config.consensus().electionTimeout();
-        raft.raftId(name());
-        raft.members(settings.members());
-        raft.attach(directory.log(), directory.storageId(), shard.state());
-        raft.timing(electionTimeout.dividedBy(10), electionTimeout);
-        raft.mayFound(founding);
-        raft.threadFactory(task -> {
-            Thread thread = new Thread(task, "elastickv-" + name() + "-raft");
-            thread.setDaemon(true);
-            return thread;
-        });
-        directory.log().onFailure(cause -> failSoon("the write-ahead log failed: " + cause.getMessage()));
-        shard.excludeCheckpointsWhile(services.backups()::isReserved);
-        shard.start(raft);
         channel.onMembers(nodes -> {
             roster.viewChanged(nodes);
             threads.control(roster::broadcast);
         });
-        channel.connect(new SafeElection(), raft);
-        founding.connected();
-        schedulePeriodicTasks();
-        loop.execute(this::updateRoute);
-    }
-
-    private void schedulePeriodicTasks() {
-        services.limitHistories(memory, clock);
+        if (storage == null) {
+            roster.onChange(() -> loop.executeUnlessEnded(remote::update));
+            channel.connect();
+        } else {
+            storage.connect(channel, settings.members(), new FoundingRule(config, settings, roster), this::failSoon);
+            storage.begin(services.backups()::isReserved, router.fullNodes(), roster::broadcast);
+            services.limitHistories(storage.memory, clock);
+        }
         services.begin(clock, lifecycle::isOpen);
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, roster::broadcast);
         threads.everyEvenIfBlocked(POLL_MILLIS, false, this::poll);
         threads.every(STATUS_MILLIS, loads::measure);
-        StorageUpkeep upkeep =
-                new StorageUpkeep(() -> List.of(shard.stateMachine()), threads.upkeep(), System::nanoTime);
-        threads.every(POLL_MILLIS, upkeep::poll);
-        threads.every(STATUS_MILLIS, directory.log()::maintain);
-        threads.every(LOCK_RENEWAL_MILLIS, () -> {
-            String reason = directory.renewLock();
-            if (reason != null) {
-                fail(reason);
-            }
-        });
-        directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
-        directory.waitForDescriptors(true);
-        router.fullNodes().watchDescriptors(name(), directory::isWaitingForDescriptor);
         threads.startPeriodicTasks();
+        loop.execute(this::updateRoute);
     }
 
     private void poll() {
@@ -231,15 +183,15 @@ public final class JGroupsRaftNode extends AbstractNode {
             known.trouble(diagnosis.missingLeader());
         }
         router.expireWaiting(System.nanoTime(), diagnosis::startup);
-        if (memory.poll()) {
-            router.fullNodes().set(name(), memory.isFull());
-            roster.broadcast();
-        }
+    }
+
+    private RaftStatus raftStatus() {
+        return storage == null ? remote.status() : storage.raft.status();
     }
 
     /** Returns the ID that the protocol gave the cluster, or 0 if this node has not entered a cluster yet. */
     private long clusterId() {
-        return raft.status().members().clusterId();
+        return raftStatus().members().clusterId();
     }
 
     /** Expands the cluster ID to the 32 hexadecimal digits that the API requires. */
@@ -248,26 +200,33 @@ public final class JGroupsRaftNode extends AbstractNode {
         return id == 0 ? "" : HexFormat.of().toHexDigits(id) + HexFormat.of().toHexDigits(Long.reverse(id));
     }
 
+    /** Handles a change of the leader or the members, which storage-less nodes learn from this node's status. */
+    private void groupChanged() {
+        updateRoute();
+        threads.control(roster::broadcast);
+    }
+
     /** Starts to serve requests as soon as the node knows its cluster. Runs on the event loop. */
     private void updateRoute() {
         if (lifecycle.isStarting() && clusterId() != 0) {
             open();
         }
-        route.update(raft.status());
+        route.update(raftStatus());
     }
 
     private void open() {
         channel.clusterId(clusterId());
-        route.open(shard);
+        route.open(loop, storage == null ? null : storage.shard);
         lifecycle.open();
         LOG.info(
-                "node {} serves at {} through jgroups-raft: cluster {}, members {}, data in {}, {}",
+                "node {} serves at {} through jgroups-raft: cluster {}, members {}, {}",
                 name(),
                 roster.address(name()),
                 clusterIdText(),
-                raft.status().members().names(),
-                directory.path(),
-                memory.describe());
+                raftStatus().members().names(),
+                storage == null
+                        ? "no data here"
+                        : "data in " + storage.directory.path() + ", " + storage.memory.describe());
         lifecycle.settle();
         threads.control(roster::broadcast);
     }
@@ -283,7 +242,7 @@ public final class JGroupsRaftNode extends AbstractNode {
         }
         LOG.error("node {} has stopped serving: {}", name(), reason);
         router.shutDown("this node has stopped serving: " + reason);
-        shard.stop();
+        withStorage(local -> local.shard.stop());
         events.fire(new ClusterEvent.NodeFailed(reason));
         lifecycle.settle();
         // Leave the view, so that the other nodes treat this node as down and elect another leader at once.
@@ -314,7 +273,7 @@ public final class JGroupsRaftNode extends AbstractNode {
 
     @Override
     public NodeMetrics metrics() {
-        return NodeStorage.metrics(directory.log().stats(), shard.figures().counts());
+        return storage == null ? NodeMetrics.NONE : storage.metrics();
     }
 
     @Override
@@ -336,19 +295,25 @@ public final class JGroupsRaftNode extends AbstractNode {
         return null;
     }
 
-    /** Returns the running {@code RAFT} protocol. */
+    /** Returns the running {@code RAFT} protocol of a node that stores data. */
     public SafeRaft raft() {
-        return raft;
+        return Objects.requireNonNull(storage).raft;
     }
 
-    /** Returns this node's replica. */
+    /** Returns the replica of a node that stores data. */
     public JGroupsShard shard() {
-        return shard;
+        return Objects.requireNonNull(storage).shard;
     }
 
-    /** Returns the data directory, which holds the log. */
+    /** Returns the data directory of a node that stores data. */
     public EngineDirectory directory() {
-        return directory;
+        return Objects.requireNonNull(storage).directory;
+    }
+
+    private void withStorage(Consumer<GroupStorage> action) {
+        if (storage != null) {
+            action.accept(storage);
+        }
     }
 
     // ---- shutdown
@@ -361,19 +326,18 @@ public final class JGroupsRaftNode extends AbstractNode {
         }
         boolean serving = before == Lifecycle.State.OPEN;
         List<AutoCloseable> steps = List.of(
-                () -> directory.waitForDescriptors(false),
+                () -> withStorage(local -> local.directory.waitForDescriptors(false)),
                 () -> services.close(serving),
                 services.backups(),
                 () -> leave(serving),
                 () -> router.shutDown("the node is closed"),
-                shard::stop,
+                () -> withStorage(local -> local.shard.stop()),
                 // Closing the channel stops the protocol, which must not write to the log or the state afterwards.
                 channel,
                 threads,
                 loop,
                 services.backups()::awaitEnd,
-                shard,
-                directory);
+                () -> withStorage(GroupStorage::close));
         // A step that fails must not keep the later steps from releasing the port and the directory.
         for (AutoCloseable step : steps) {
             try (InterruptFlag ignored = InterruptFlag.aside()) {
@@ -384,25 +348,11 @@ public final class JGroupsRaftNode extends AbstractNode {
         lifecycle.settle();
     }
 
-    /**
-     * Ends this node's client sessions, and hands the leadership to another member so that no election timeout passes.
-     */
+    /** Ends this node's client sessions, and gives up the leadership. Both steps need a leader. */
     private void leave(boolean serving) {
-        if (!serving || raft.status().leader() == null) {
-            return;
-        }
-        router.leaveSessions(LEAVE_SESSIONS_NANOS);
-        long others = roster.members().stream()
-                .filter(member -> !member.equals(name()) && roster.isUp(member))
-                .count();
-        if (raft.status().leading() && others >= raft.status().members().majority()) {
-            try {
-                raft.transferLeadership(null).get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (ExecutionException | TimeoutException e) {
-                LOG.debug("node {} closes without a successor; the other members will elect a leader", name(), e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+        if (serving && raftStatus().leader() != null) {
+            router.leaveSessions(LEAVE_SESSIONS_NANOS);
+            withStorage(local -> local.handOver(roster));
         }
     }
 }

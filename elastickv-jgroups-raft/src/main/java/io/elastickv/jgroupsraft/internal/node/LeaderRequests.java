@@ -119,6 +119,9 @@ final class LeaderRequests {
             return Answer.refused(
                     "node " + node + " is the only member and cannot be removed; add another member first");
         }
+        if (change.add() && roster.isStorageless(node)) {
+            return Answer.refused("node " + node + " is storage-less and cannot have a replica");
+        }
         abandonHopelessAddition();
         if (!changing.isDone()) {
             return Answer.later(

@@ -6,10 +6,12 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +47,7 @@ final class Roster {
     private final String self;
     private final List<String> founders;
     private final RaftChannel channel;
-    private final LongSupplier clusterId;
+    private final Supplier<RaftStatus> raft;
     private final MajorityClock clock;
     private final EventDispatcher events;
     private final FullNodes fullNodes;
@@ -57,23 +59,24 @@ final class Roster {
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
     private volatile Set<String> view = Set.of();
-    private volatile List<String> members;
+    private volatile Configuration members;
+    private volatile Runnable changed = () -> {};
 
     /** Registers the handler for the statuses of other nodes. */
     Roster(
             NodeConfig config,
             List<String> founders,
             RaftChannel channel,
-            LongSupplier clusterId,
+            Supplier<RaftStatus> raft,
             MajorityClock clock,
             EventDispatcher events,
             FullNodes fullNodes) {
         this.config = config;
         this.self = config.name();
         this.founders = founders;
-        this.members = founders;
+        this.members = Configuration.of(config.storageless() ? List.of() : founders);
         this.channel = channel;
-        this.clusterId = clusterId;
+        this.raft = raft;
         this.clock = clock;
         this.events = events;
         this.fullNodes = fullNodes;
@@ -90,11 +93,21 @@ final class Roster {
         return attributes;
     }
 
+    /** Sets the listener that runs after a status has arrived or the view has changed. The listener must not block. */
+    void onChange(Runnable listener) {
+        changed = listener;
+    }
+
     private PeerStatus own() {
+        RaftStatus group = raft.get();
         return new PeerStatus(
                 sequence.incrementAndGet(),
-                clusterId.getAsLong(),
+                group.members().clusterId(),
                 founders,
+                config.storageless(),
+                group.term(),
+                group.leading(),
+                members,
                 config.placement().zone(),
                 attributes,
                 config.consensus().maxVersion(),
@@ -135,7 +148,7 @@ final class Roster {
 
         statuses.put(from, new Received(status, now));
         fullNodes.set(from, status.full());
-        if (members.contains(from)) {
+        if (members.isVoter(from)) {
             clock.recordTime(from, status.clockMillis());
         } else {
             clock.lost(from);
@@ -143,6 +156,7 @@ final class Roster {
         if (before == null) {
             events.fire(new ClusterEvent.NodeReachable(from));
         }
+        changed.run();
         return before == null;
     }
 
@@ -165,7 +179,7 @@ final class Roster {
             statuses.remove(node);
             clock.lost(node);
             fullNodes.set(node, false);
-            if (members.contains(node)) {
+            if (members.isVoter(node)) {
                 LOG.info("node {}: node {} is not reachable", self, node);
             } else {
                 addresses.remove(node);
@@ -174,17 +188,18 @@ final class Roster {
                 events.fire(new ClusterEvent.NodeUnreachable(node));
             }
         }
+        changed.run();
     }
 
     /** Records the committed members. */
-    synchronized void membersChanged(List<String> committed) {
-        members = List.copyOf(committed);
-        addresses.keySet().removeIf(node -> !view.contains(node) && !committed.contains(node));
+    synchronized void membersChanged(Configuration committed) {
+        members = committed;
+        addresses.keySet().removeIf(node -> !view.contains(node) && !committed.isVoter(node));
     }
 
     /** Returns the committed members, or the founding members until the cluster has formed. */
     List<String> members() {
-        return members;
+        return members.voters();
     }
 
     /** Returns the other nodes in the JGroups view, in ascending order. */
@@ -204,6 +219,12 @@ final class Roster {
         return node.equals(self) || statuses.containsKey(node);
     }
 
+    /** Returns whether a node in the view has reported that it stores no data. */
+    boolean isStorageless(String node) {
+        PeerStatus status = status(node);
+        return status != null && status.storageless();
+    }
+
     /** Returns a node's address as {@code host:port}, or an empty string if the node has not been seen. */
     String address(String node) {
         String current = channel.addressOf(node);
@@ -215,9 +236,9 @@ final class Roster {
         return Stream.concat(Stream.of(self), view.stream().filter(this::isUp)).toList();
     }
 
-    /** Returns the members and the connected learners, ordered by name. */
+    /** Returns the members and the other connected nodes, ordered by name. */
     List<NodeInfo> nodes() {
-        List<String> voters = members;
+        List<String> voters = members();
         Set<String> names = new TreeSet<>(voters);
         names.addAll(up());
         return names.stream().map(name -> describe(name, voters.contains(name))).toList();

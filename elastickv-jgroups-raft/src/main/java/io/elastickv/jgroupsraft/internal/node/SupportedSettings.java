@@ -4,7 +4,6 @@ import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
-import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -22,12 +21,12 @@ final class SupportedSettings {
      * Refuses the settings that cannot be honored, and logs those that can safely be ignored.
      *
      * @throws IllegalArgumentException if a setting cannot be honored
-     * @throws IllegalStateException if the storage engine cannot run in this JVM
      */
     static void check(NodeConfig config, EngineSettings settings) {
-        if (config.storageless()) {
+        if (config.storageless() && settings.members().contains(config.name())) {
             throw new IllegalArgumentException(
-                    "storageless = true: every node of the jgroups-raft engine stores all data" + REMEDY);
+                    "storageless = true and members = " + settings.members() + ": node " + config.name()
+                            + " is a founding member, and members store data; give the storage-less node another name");
         }
         if (config.placement().scaling() != null) {
             throw new IllegalArgumentException(
@@ -49,11 +48,6 @@ final class SupportedSettings {
                 && factor > settings.members().size()) {
             throw new IllegalArgumentException("replicationFactor = " + factor + " and members = " + settings.members()
                     + ": the jgroups-raft engine keeps exactly one replica on each member" + REMEDY);
-        }
-        try {
-            config.engine().checkStart();
-        } catch (StorageException e) {
-            throw new IllegalStateException(e.getMessage(), e);
         }
         for (String ignored : ignored(config, settings)) {
             LOG.warn("node {}: {}", config.name(), ignored);

@@ -3,6 +3,7 @@ package io.elastickv.jgroupsraft.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -11,11 +12,23 @@ import org.junit.jupiter.api.Test;
 
 class PeerStatusTest {
 
-    private static final PeerStatus STATUS =
-            new PeerStatus(2, -1, List.of("a", "b"), "z", Map.of("k", "v"), 3, 258, true);
+    private static final PeerStatus STATUS = new PeerStatus(
+            2,
+            -1,
+            List.of("a", "b"),
+            false,
+            5,
+            true,
+            new Configuration(7, List.of("a"), List.of()),
+            "z",
+            Map.of("k", "v"),
+            3,
+            258,
+            true);
 
-    private static final String GOLDEN = "01" + "0000000000000002" + "ffffffffffffffff" + "0002000161000162" + "00017a"
-            + "000100016b000176" + "0003" + "0000000000000102" + "01";
+    private static final String GOLDEN = "01" + "0000000000000002" + "ffffffffffffffff" + "0002000161000162" + "00"
+            + "0000000000000005" + "01" + "0010" + "01000000000000000700010001610000" + "00017a" + "000100016b000176"
+            + "0003" + "0000000000000102" + "01";
 
     @Test
     void theEncodingIsPinned() {

@@ -39,9 +39,9 @@ final class GroupHealth {
         this(name, wanted, everywhere, false);
     }
 
-    /** Returns a tracker for a group that has a replica on every node, and whose learners may never become voters. */
-    static GroupHealth withPermanentLearners(String name) {
-        return new GroupHealth(name, 1, true, true);
+    /** Returns a tracker for a group whose learners may never become voters. */
+    static GroupHealth withPermanentLearners(String name, boolean everywhere) {
+        return new GroupHealth(name, 1, everywhere, true);
     }
 
     private GroupHealth(String name, int wanted, boolean everywhere, boolean permanentLearners) {

@@ -59,7 +59,7 @@ public final class ReadinessCheck {
         this(self, router, control, storageless -> groups(catalog.get(), storageless));
     }
 
-    /** Returns a check of a single group that has a replica on every node. The replicas need not be voters. */
+    /** Returns a check of a single group that has a replica, voting or not, on every node that stores data. */
     public static ReadinessCheck ofOneGroup(String self, int group, Router router, ControlClient control) {
         return new ReadinessCheck(
                 self,
@@ -67,7 +67,7 @@ public final class ReadinessCheck {
                 control,
                 storageless -> router.table() == null
                         ? Map.of()
-                        : Map.of(group, GroupHealth.withPermanentLearners(GroupName.of(group))));
+                        : Map.of(group, GroupHealth.withPermanentLearners(GroupName.of(group), !storageless)));
     }
 
     private ReadinessCheck(

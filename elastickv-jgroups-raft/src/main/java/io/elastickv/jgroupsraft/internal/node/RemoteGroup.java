@@ -1,0 +1,68 @@
+package io.elastickv.jgroupsraft.internal.node;
+
+import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.jgroupsraft.internal.protocol.Members;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Follows the group on a storage-less node, which does not run the protocol. The leader and the members are taken from
+ * the statuses of the other nodes. They are only hints, because the node that receives a request checks its own state.
+ */
+final class RemoteGroup {
+
+    private final Roster roster;
+    private final GroupListener listener;
+    private volatile RaftStatus status = RaftStatus.INITIAL;
+    private long membersVersion = -1;
+
+    RemoteGroup(Roster roster, GroupListener listener) {
+        this.roster = roster;
+        this.listener = listener;
+    }
+
+    /** Returns what this node knows about the group. Thread-safe. */
+    RaftStatus status() {
+        return status;
+    }
+
+    /** Reads the latest statuses, and reports changes to the listener. Must be called on the event loop. */
+    void update() {
+        RaftStatus before = status;
+        long clusterId = before.members().clusterId();
+        long term = before.term();
+        String leader = null;
+        Configuration newer = null;
+        for (String node : roster.view()) {
+            PeerStatus peer = roster.status(node);
+            if (peer == null || !peer.hasClusterData() || (clusterId != 0 && peer.clusterId() != clusterId)) {
+                continue;
+            }
+            clusterId = peer.clusterId();
+            if (peer.term() > term || (peer.term() == term && peer.leads())) {
+                term = peer.term();
+                leader = peer.leads() ? node : null;
+            }
+            if (peer.members().version() > membersVersion) {
+                newer = peer.members();
+                membersVersion = newer.version();
+            }
+        }
+        Members members = before.members();
+        if (newer != null) {
+            SortedMap<String, Long> seats = new TreeMap<>();
+            newer.voters().forEach(name -> seats.put(name, Members.VACANT));
+            members = new Members(clusterId, seats);
+        }
+        status = new RaftStatus(term, leader, false, false, members);
+        if (newer != null) {
+            listener.configurationChanged(GroupRoute.GROUP, newer);
+        }
+        if (term != before.term() || !Objects.equals(leader, before.leader())) {
+            listener.leaderChanged(GroupRoute.GROUP, term, leader);
+        }
+    }
+}
