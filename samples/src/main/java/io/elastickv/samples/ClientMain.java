@@ -59,6 +59,14 @@ public final class ClientMain implements Callable<Integer> {
             description = "The address of this machine at which members reach the client. Default: ${DEFAULT-VALUE}")
     private String host = "127.0.0.1";
 
+    @Option(
+            names = "--engine",
+            paramLabel = "built-in|jgroups-raft",
+            scope = ScopeType.INHERIT,
+            defaultValue = "built-in",
+            description = "The replication engine of the cluster. Default: ${DEFAULT-VALUE}")
+    private EngineOptions.Engine engine = EngineOptions.Engine.BUILT_IN;
+
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
@@ -78,7 +86,7 @@ public final class ClientMain implements Callable<Integer> {
     }
 
     private ClientSession.Settings settings() {
-        return new ClientSession.Settings(seeds, timeout, host, security);
+        return new ClientSession.Settings(seeds, timeout, host, security, engine);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.jgroupsraft.JGroupsRaft;
 import java.io.PrintStream;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -21,7 +22,14 @@ import org.jspecify.annotations.Nullable;
 final class ClientSession implements AutoCloseable {
 
     /** The settings for connecting to the cluster. */
-    record Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {}
+    record Settings(
+            List<String> seeds, Duration timeout, String host, SecurityOptions security, EngineOptions.Engine engine) {
+
+        /** Creates the settings for a cluster that uses the built-in engine. */
+        Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {
+            this(seeds, timeout, host, security, EngineOptions.Engine.BUILT_IN);
+        }
+    }
 
     private final Supplier<Settings> settings;
     private final PrintStream out;
@@ -91,8 +99,13 @@ final class ClientSession implements AutoCloseable {
             Settings chosen = settings.get();
             byte[] random = new byte[4];
             new SecureRandom().nextBytes(random);
+            Elastickv builder = Elastickv.builder();
+            if (chosen.engine() == EngineOptions.Engine.JGROUPS_RAFT) {
+                // A storageless node learns the real members from the cluster.
+                builder.replication(JGroupsRaft.members("unknown"));
+            }
             joined = chosen.security()
-                    .applyTo(Elastickv.builder())
+                    .applyTo(builder)
                     .name("client-" + HexFormat.of().formatHex(random))
                     .address(chosen.host(), 0)
                     .seeds(chosen.seeds())

@@ -42,9 +42,9 @@ final class Diagnosis {
     /** Describes why this node has not entered a cluster. */
     String startup() {
         if (raft == null) {
-            return withNetworkProblems(
-                    "no node of a running cluster is in the JGroups view; check the seeds, and that the cluster uses the jgroups-raft engine with the cluster name \""
-                            + settings.clusterName() + "\"");
+            return withNetworkProblems("no node of a running cluster is in the JGroups view; check the seeds, and that"
+                    + " the cluster uses the jgroups-raft engine with the cluster name \""
+                    + settings.clusterName() + "\"");
         }
         List<String> founders = settings.members();
         List<String> formed = roster.view().stream().filter(this::hasCluster).toList();
