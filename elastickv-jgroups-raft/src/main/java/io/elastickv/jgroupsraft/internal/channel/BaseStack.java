@@ -20,8 +20,8 @@ interface BaseStack {
      */
     JChannel connect(StoreLinks links, List<Protocol> protocols) throws Exception;
 
-    /** Returns the reasons for the connections that were refused recently. */
-    default List<String> refusals() {
+    /** Returns the known reasons why this stack may not reach other nodes. */
+    default List<String> problems() {
         return List.of();
     }
 

@@ -4,7 +4,9 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Objects;
 import org.jgroups.JChannel;
+import org.jgroups.Lifecycle;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.MERGE3;
 import org.jgroups.protocols.UNICAST3;
@@ -88,20 +90,29 @@ final class DefaultStack extends OwnedStack {
     }
 
     @Override
-    public List<String> refusals() {
+    public List<String> problems() {
         PeerTcp tcp = transport;
         return tcp == null ? List.of() : tcp.refusals();
     }
 
     /**
      * A channel that ignores system properties such as {@code jgroups.bind_addr}. Those properties are meant for the
-     * application's own channels.
+     * application's own channels. The channel does not call {@link ProtocolStack#init} either, which searches the
+     * network interfaces for each protocol, and warns each time if the machine has only a loopback interface.
      */
     private static final class ConfiguredChannel extends JChannel {
         ConfiguredChannel(List<Protocol> protocols) throws Exception {
             super(false);
             prot_stack = new ProtocolStack().setChannel(this).addProtocols(protocols);
-            prot_stack.init();
+            prot_stack.setDownProtocol(prot_stack.getTopProtocol());
+            for (Protocol protocol : protocols) {
+                protocol.init();
+                for (Object component : Objects.requireNonNullElse(protocol.getComponents(), List.of())) {
+                    if (component instanceof Lifecycle managed) {
+                        managed.init();
+                    }
+                }
+            }
         }
     }
 }

@@ -82,9 +82,6 @@ final class ForkStack implements BaseStack {
                 throw new IllegalStateException("The JGroups channel already has a fork stack named \"" + clusterName
                         + "\". Close the node that uses it, or choose another name with JGroupsRaft.clusterName(...).");
             }
-            // RAFT.init() adds an address generator to the channel of its stack. A stack without a channel prevents
-            // this change to the application's channel.
-            protocols.forEach(protocol -> protocol.setProtocolStack(new ProtocolStack()));
             ForkProtocolStack stack = (ForkProtocolStack) fork.createForkStack(clusterName, protocols, true);
             ChannelListener listener = new ChannelListener() {
                 @Override
@@ -93,13 +90,17 @@ final class ForkStack implements BaseStack {
                 }
             };
             attachment = new Attachment(fork, stack, listener);
-            protocols.forEach(protocol -> protocol.setProtocolStack(stack));
             links.setAddress(main.getAddress());
             stack.startStack();
             links.open();
             main.addChannelListener(listener);
             return stack;
         }
+    }
+
+    @Override
+    public List<String> problems() {
+        return main.isConnected() ? List.of() : List.of("the application's JGroups channel is not connected");
     }
 
     @Override

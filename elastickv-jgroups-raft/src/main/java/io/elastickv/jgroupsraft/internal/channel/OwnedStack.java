@@ -3,6 +3,7 @@ package io.elastickv.jgroupsraft.internal.channel;
 import java.util.List;
 import org.jgroups.JChannel;
 import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
 import org.jspecify.annotations.Nullable;
 
 /** A stack in a channel that the node creates, connects and closes. */
@@ -26,7 +27,8 @@ abstract class OwnedStack implements BaseStack {
         created.setName(node);
         // The first generator decides the address, so the channel and the Raft protocols use the same address.
         created.addAddressGenerator(links::raftAddress);
-        created.getProtocolStack().addProtocols(protocols);
+        ProtocolStack stack = created.getProtocolStack().addProtocols(protocols);
+        stack.setDownProtocol(stack.getTopProtocol());
         for (Protocol protocol : protocols) {
             protocol.init();
         }

@@ -146,9 +146,9 @@ public final class RaftChannel implements AutoCloseable {
         return links.transportAddressOf(name);
     }
 
-    /** Returns the reasons why this node recently refused other nodes, or was refused by them. */
+    /** Returns the known reasons why this node may not reach other nodes, such as a refused TLS handshake. */
     public List<String> problems() {
-        List<String> problems = new ArrayList<>(base.refusals());
+        List<String> problems = new ArrayList<>(base.problems());
         problems.addAll(links.problems());
         return problems;
     }

@@ -41,16 +41,13 @@ public final class SeedDiscovery extends Discovery {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
     private static final long CHECK_MILLIS = 5;
     private static final long LOOKUP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final int MAX_PAST_MEMBERS = 256;
 
     private final String node;
     private final NodeConfig.Contacts contacts;
     private final InetAddress own;
     private final Predicate<PhysicalAddress> unreachable;
     private final AtomicBoolean lookingUp = new AtomicBoolean();
-
-    /** The addresses of current and past members. The sides of a partition need them if the seeds are incomplete. */
-    private final Set<PhysicalAddress> known = new LinkedHashSet<>();
+    private final KnownAddresses known = new KnownAddresses();
 
     private volatile List<PhysicalAddress> seeds = List.of();
     private volatile long lookedUpNanos = System.nanoTime() - LOOKUP_INTERVAL_NANOS;
@@ -79,7 +76,9 @@ public final class SeedDiscovery extends Discovery {
 
     @Override
     protected void findMembers(List<Address> members, boolean initial, Responses responses) {
-        ask(targets(), initial);
+        Set<PhysicalAddress> targets = new LinkedHashSet<>(seeds);
+        targets.addAll(known.nextToAsk(System.nanoTime()));
+        ask(targets, initial);
         if (System.nanoTime() - lookedUpNanos >= LOOKUP_INTERVAL_NANOS && lookingUp.compareAndSet(false, true)) {
             // A name lookup or the application's discovery may block, so the search does not wait for them.
             timer.execute(() -> lookUpAndAsk(initial), true);
@@ -87,14 +86,6 @@ public final class SeedDiscovery extends Discovery {
         if (initial) {
             endWhenAllHaveAnswered(responses);
         }
-    }
-
-    private Set<PhysicalAddress> targets() {
-        Set<PhysicalAddress> targets = new LinkedHashSet<>(seeds);
-        synchronized (known) {
-            targets.addAll(known);
-        }
-        return targets;
     }
 
     private void ask(Set<PhysicalAddress> targets, boolean initial) {
@@ -118,10 +109,10 @@ public final class SeedDiscovery extends Discovery {
 
     private void lookUpAndAsk(boolean initial) {
         try {
-            Set<PhysicalAddress> asked = targets();
+            List<PhysicalAddress> asked = seeds;
             Set<PhysicalAddress> found = lookUp();
             seeds = List.copyOf(found);
-            found.removeAll(asked);
+            asked.forEach(found::remove);
             if (!is_leaving) {
                 ask(found, initial);
             }
@@ -176,12 +167,21 @@ public final class SeedDiscovery extends Discovery {
         }
     }
 
-    /** Also introduces this node to a coordinator that another member has named, so that it can answer the join. */
+    /**
+     * Also introduces a joining node to the members that the sender has named. They need the node's address to answer
+     * its join and its messages.
+     */
     @Override
     protected void handleDiscoveryResponse(PingData data, Address sender) {
-        if (data != null && data.isCoord() && !data.getAddress().equals(sender) && !is_server) {
-            ask(Set.of(data.getPhysicalAddr()), true);
-            return;
+        if (data != null && !data.getAddress().equals(sender) && !is_server) {
+            PhysicalAddress named = data.getPhysicalAddr();
+            if (data.isCoord() || !(seeds.contains(named) || known.contains(named))) {
+                remember(named);
+                ask(Set.of(named), true);
+            }
+            if (data.isCoord()) {
+                return; // The coordinator's own answer ends the search.
+            }
         }
         super.handleDiscoveryResponse(data, sender);
     }
@@ -201,14 +201,8 @@ public final class SeedDiscovery extends Discovery {
     }
 
     private void remember(@Nullable PhysicalAddress address) {
-        synchronized (known) {
-            if (address != null) {
-                known.remove(address);
-                known.add(address);
-            }
-            if (known.size() > MAX_PAST_MEMBERS) {
-                known.remove(known.iterator().next());
-            }
+        if (address != null) {
+            known.heardFrom(address, System.nanoTime());
         }
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Event;
@@ -135,7 +136,8 @@ public final class StoreLinks extends Protocol {
         if (clusterId != id) {
             clusterId = id;
             // The answers carry the peers' IDs, so a peer of another cluster is noticed at once.
-            links.keySet().forEach(member -> signal(member, Frame.Kind.HELLO));
+            Stream.concat(links.keySet().stream(), ignored.keySet().stream())
+                    .forEach(member -> signal(member, Frame.Kind.HELLO));
         }
     }
 

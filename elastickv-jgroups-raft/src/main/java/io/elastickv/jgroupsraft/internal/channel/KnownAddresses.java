@@ -1,0 +1,49 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jgroups.PhysicalAddress;
+
+/**
+ * The addresses of current and past members. The sides of a partition need them to find each other if the seeds are
+ * incomplete. Most past members never return, so each search asks only one of those that have been silent for long.
+ * Thread-safe.
+ */
+final class KnownAddresses {
+    static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    static final long FORGET_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    private static final int MAX_ADDRESSES = 256;
+
+    /** The time at which each address was last heard from, oldest first. */
+    private final Map<PhysicalAddress, Long> heardNanos = new LinkedHashMap<>();
+
+    private int searches;
+
+    synchronized void heardFrom(PhysicalAddress address, long nowNanos) {
+        heardNanos.remove(address);
+        heardNanos.put(address, nowNanos);
+        if (heardNanos.size() > MAX_ADDRESSES) {
+            heardNanos.remove(heardNanos.keySet().iterator().next());
+        }
+    }
+
+    synchronized boolean contains(PhysicalAddress address) {
+        return heardNanos.containsKey(address);
+    }
+
+    /** Returns the addresses that the next search should ask. */
+    synchronized List<PhysicalAddress> nextToAsk(long nowNanos) {
+        heardNanos.values().removeIf(heard -> nowNanos - heard > FORGET_NANOS);
+        List<PhysicalAddress> toAsk = new ArrayList<>();
+        List<PhysicalAddress> silent = new ArrayList<>();
+        heardNanos.forEach((address, heard) -> (nowNanos - heard > RECENT_NANOS ? silent : toAsk).add(address));
+        if (!silent.isEmpty()) {
+            toAsk.add(silent.get(Math.floorMod(searches++, silent.size())));
+        }
+        return toAsk;
+    }
+}
