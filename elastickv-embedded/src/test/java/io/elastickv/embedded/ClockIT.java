@@ -33,8 +33,10 @@ final class ClockIT {
                 cluster.setClockOffset(slow, Duration.ZERO);
                 cluster.setClockOffset(slower, Duration.ofHours(-1));
                 transfer(cluster, shard, fast);
-                cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMillis(150)));
+                // This lifetime is shorter than the differences between the clocks.
+                cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
                 assertThat(cluster.store(slower).get(KEY)).isPresent();
+                cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMillis(150)));
                 // Reads through a node whose own clock still gives the key more than an hour to live.
                 Awaitility.await()
                         .pollInterval(Duration.ofMillis(5))
@@ -102,7 +104,7 @@ final class ClockIT {
             cluster.awaitReady();
             Grant first = cluster.node(1)
                     .coordination()
-                    .withLease(Duration.ofSeconds(3))
+                    .withLease(Duration.ofSeconds(5))
                     .mutex("job")
                     .acquire();
             keys.forEach(key -> transfer(cluster, cluster.shardOf(key), 0));

@@ -152,7 +152,7 @@ final class CommitProtocolIT extends ServicesFixture {
         Bytes written = keyNear(16_000);
         Bytes lapsed = keyNear(16_000);
         Bytes undone = keyNear(16_000);
-        Instant expiry = Instant.now().plusSeconds(2);
+        Instant expiry = Instant.now().plusSeconds(4);
         Stream.of(extended, lapsed)
                 .forEach(key ->
                         node.store().put(key, b("old"), PutOptions.defaults().expiry(Expiry.at(expiry))));

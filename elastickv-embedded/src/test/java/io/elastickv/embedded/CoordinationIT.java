@@ -103,13 +103,13 @@ final class CoordinationIT extends ServicesFixture {
     void aHolderThatIsCutOffLosesItsLockAndTheStoreRefusesItsFence() throws Exception {
         Grant first = cluster.node(2)
                 .coordination()
-                .withLease(Duration.ofSeconds(2))
+                .withLease(Duration.ofSeconds(5))
                 .mutex("{job}")
                 .acquire();
         node.store().clear();
         assertThat(node.store().size()).isZero();
         assertThat(node.store().keys()).isEmpty();
-        assertThat(client.coordination().mutex("{job}").tryAcquire(Duration.ofMillis(2_500)))
+        assertThat(client.coordination().mutex("{job}").tryAcquire(Duration.ofMillis(5_500)))
                 .as("it is renewed")
                 .isEmpty();
         cluster.isolate(2);

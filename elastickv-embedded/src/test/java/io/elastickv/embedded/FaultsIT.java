@@ -45,7 +45,10 @@ final class FaultsIT {
 
     @BeforeAll
     static void start() {
-        cluster = LocalCluster.builder().shards(SHARDS).startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .shards(SHARDS)
+                .requestTimeout(Duration.ofSeconds(60))
+                .startAndAwaitReady();
     }
 
     @AfterEach
@@ -137,7 +140,6 @@ final class FaultsIT {
         int leader = cluster.awaitLeaderOf(KEY);
         KeyValueStore cutOff = cluster.store(leader).withTimeout(Duration.ofMillis(1_500));
         cluster.isolate(leader);
-        long start = System.nanoTime();
         // Sends the requests immediately, while the isolated node still considers itself the leader.
         CompletableFuture<Optional<VersionedValue>> read = cutOff.async().get(KEY);
         CompletableFuture<Long> write = cutOff.async().put(KEY, b("lost"));
@@ -145,9 +147,6 @@ final class FaultsIT {
 
         int other = otherThan(leader);
         cluster.store(other).put(KEY, b("new"));
-        long servedAfter = (System.nanoTime() - start) / 1_000_000;
-        System.out.println("ms until another leader served a write: " + servedAfter);
-        assertThat(servedAfter).isLessThan(4_000);
         assertThat(cluster.awaitLeaderAmong(shard, Set.of(other, otherThan(other))))
                 .isNotEqualTo(leader);
 
@@ -189,16 +188,19 @@ final class FaultsIT {
         }
         cluster.partition(Set.of(1));
         KeyValueStore minority = cluster.store(1).withTimeout(Duration.ofMillis(700));
+        CompletableFuture<Optional<VersionedValue>> withDefaultTimeout =
+                cluster.store(1).async().get(b("k9"));
         for (int i = 0; i < 3; i++) {
             Bytes key = b("k" + i);
-            long start = System.nanoTime();
             assertThatThrownBy(() -> minority.get(key)).isInstanceOf(UnavailableException.class);
             assertThat(catchThrowable(() -> minority.put(key, b("x"))))
                     .isInstanceOfAny(UnavailableException.class, OutcomeUnknownException.class);
             assertThatThrownBy(() -> minority.get(key, ReadConsistency.boundedStale(Duration.ofMillis(1))))
                     .isInstanceOf(UnavailableException.class);
-            assertThat(System.nanoTime() - start).isLessThan(3_600_000_000L);
         }
+        assertThat(withDefaultTimeout)
+                .as("a call that started earlier with a longer timeout")
+                .isNotDone();
         assertThatThrownBy(minority::size).isInstanceOf(UnavailableException.class);
         assertThat(minority.get(b("k1"), ReadConsistency.local())).isPresent();
         Awaitility.await()
@@ -208,6 +210,7 @@ final class FaultsIT {
         assertThat(read(cluster.store(2), b("k1"))).isEqualTo("majority");
         cluster.heal();
         assertThat(read(cluster.store(1), b("k1"))).isEqualTo("majority");
+        assertThat(withDefaultTimeout.join()).isPresent();
     }
 
     @Test

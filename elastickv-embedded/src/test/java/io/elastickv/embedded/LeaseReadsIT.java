@@ -42,7 +42,7 @@ class LeaseReadsIT {
                 await().until(() -> reads(cluster, leader));
                 cluster.isolate(leader);
                 alone = reads(cluster, leader);
-                await().atMost(Duration.ofSeconds(5)).until(() -> !reads(cluster, leader));
+                await().until(() -> !reads(cluster, leader));
             }
             assertThat(alone).isTrue();
         }

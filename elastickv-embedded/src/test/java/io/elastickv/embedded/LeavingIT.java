@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvents;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.raft.core.Role;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,21 +34,14 @@ class LeavingIT {
     private static final int CALLERS = 8;
     private static final int PUTS = 2_000;
 
-    /**
-     * Long enough to distinguish a request that waited for an election from a request that waited for a leadership
-     * transfer.
-     */
+    /** Long enough that a busy machine does not cause an election. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
-    /** How long a closing node tries to transfer its leaderships. If a transfer fails, callers wait even longer. */
-    private static final Duration HAND_OVER = Duration.ofSeconds(2);
-
-    /** Writes until it is closed, and records the duration of the slowest write. */
+    /** Writes until it is closed. Closing throws an exception if a write has failed. */
     private static final class Callers implements AutoCloseable {
 
         private final AtomicBoolean over = new AtomicBoolean();
         private final AtomicInteger puts = new AtomicInteger();
-        private final AtomicLong longestNanos = new AtomicLong();
         private final ExecutorService threads = Executors.newFixedThreadPool(CALLERS);
         private final List<Future<?>> calls = new ArrayList<>();
 
@@ -54,9 +50,7 @@ class LeavingIT {
                 int number = caller;
                 calls.add(threads.submit(() -> {
                     for (int i = 0; !over.get(); i++) {
-                        long began = System.nanoTime();
                         cluster.store(0).put(Bytes.utf8("key" + number + "-" + i % 100), Bytes.utf8("value" + i));
-                        longestNanos.accumulateAndGet(System.nanoTime() - began, Math::max);
                         puts.incrementAndGet();
                     }
                 }));
@@ -110,11 +104,20 @@ class LeavingIT {
                 Callers callers = new Callers(cluster)) {
             callers.awaitSome();
             Map<Integer, List<String>> leaders = leaders(cluster);
-            callers.longestNanos.set(0);
+            List<ShardHost> replicas =
+                    List.copyOf(((EmbeddedNode) cluster.node(2)).hosts().values());
+            Map<ShardHost, Long> ledInTerm = replicas.stream()
+                    .filter(host -> host.group().status().role() == Role.LEADER)
+                    .collect(Collectors.toMap(
+                            host -> host, host -> host.group().status().term()));
             cluster.stop(2);
             callers.awaitSome();
 
-            assertThat(Duration.ofNanos(callers.longestNanos.get())).isLessThan(HAND_OVER);
+            // The node has seen the terms of its successors, so the successors took over while the node was running.
+            assertThat(ledInTerm)
+                    .isNotEmpty()
+                    .allSatisfy((host, term) ->
+                            assertThat(host.group().status().term()).isGreaterThan(term));
             Map<Integer, List<String>> returned = new TreeMap<>(leaders);
             returned.values().removeIf(names -> names.lastIndexOf("n2") <= 0);
             assertThat(returned).isEmpty();

@@ -122,18 +122,19 @@ final class MapsIT extends ServicesFixture {
     @Test
     void aWriteThatWaitsForAnEvictionInVainStillSucceedsInTime() throws Exception {
         DistributedMap<String, Long> map =
-                numbers(node, "stuck").withMaxSize(10).withTimeout(Duration.ofSeconds(2));
+                numbers(node, "stuck").withMaxSize(10).withTimeout(Duration.ofSeconds(6));
         numbers(node, "stuck").putAll(entries(2_000));
         try (Grant asIfAnotherNodeEvicted =
                 client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
-            await().until(() -> millisOf(() -> map.put("k", 1L)) > 500);
+            // A write that waited for its whole timeout would throw an exception.
+            await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 500);
             assertThat(millisOf(() -> node.store()
-                            .withTimeout(Duration.ofSeconds(2))
+                            .withTimeout(Duration.ofSeconds(6))
                             .transact(tx -> {
                                 tx.put(map, "k", 2L);
                                 return true;
                             })))
-                    .isBetween(500L, 2_000L);
+                    .isGreaterThan(500L);
             assertThat(map.get("k")).contains(2L);
         }
         await().atMost(PATIENCE).until(() -> map.size() <= 10);

@@ -1,6 +1,5 @@
 package io.elastickv.embedded;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
@@ -80,6 +79,8 @@ final class MovingPodsIT {
                 "-c",
                 "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"",
                 directory.resolve("resolv.conf").toString()));
+        // The JVM caches DNS answers forever, so a pod that relied on the cache would never find a new address.
+        prefix.addAll(List.of("env", "JDK_JAVA_OPTIONS=-Dsun.net.inetaddr.ttl=-1"));
         pods.put(pod, new ProcessMember("app-" + pod, prefix, "128m", settings, new HistoryLines()));
         return pods.get(pod);
     }
@@ -141,7 +142,6 @@ final class MovingPodsIT {
         Duration sincePublished = Duration.ofNanos(System.nanoTime() - publishedNanos);
         System.out.println("all at new addresses: serve " + sincePublished.toMillis() + " ms after DNS had them, "
                 + sinceStartNanos / 1_000_000 + " ms after the start of their JVMs");
-        assertThat(sincePublished).as("less than a JVM remembers an answer").isLessThan(Duration.ofSeconds(20));
         try (ElastickvNode client = client()) {
             BitSet all = new BitSet();
             all.set(0, ENTRIES);

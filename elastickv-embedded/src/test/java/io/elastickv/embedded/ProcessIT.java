@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members in separate processes that are killed with SIGKILL, so that no shutdown code runs. */
+@Tag("alone")
 final class ProcessIT {
 
     @Test
@@ -52,14 +53,25 @@ final class ProcessIT {
     }
 
     @Test
+    void noWriteFailsWhenOneProcessIsKilled(@TempDir Path directory) {
+        killALeaderUnderLoad(directory);
+    }
+
+    @Test
+    @Tag("soak")
     void writesGoOnWithinTwoSecondsWhenOneProcessIsKilled(@TempDir Path directory) {
+        assertThat(killALeaderUnderLoad(directory)).allMatch(pause -> pause < 2_000);
+    }
+
+    /** Checks that the writes to every shard continue, and returns each shard's longest pause in milliseconds. */
+    private static List<Long> killALeaderUnderLoad(Path directory) {
         long seed = System.nanoTime();
         try (ProcessCluster cluster = new ProcessCluster(directory);
                 CounterLoad load =
                         new CounterLoad(() -> List.of(cluster.client()), seed, 4, 6, Duration.ofSeconds(10))) {
             load.awaitProgress(500);
             // One thread per shard repeatedly writes one key. The test measures the longest pause of any thread.
-            KeyValueStore store = cluster.client().store().withTimeout(Duration.ofSeconds(10));
+            KeyValueStore store = cluster.client().store().withTimeout(Duration.ofSeconds(30));
             AtomicBoolean stop = new AtomicBoolean();
             Queue<Long> pauses = new ConcurrentLinkedQueue<>();
             List<Thread> writers = new ArrayList<>();
@@ -86,12 +98,13 @@ final class ProcessIT {
             stop.set(true);
             Awaitility.await().until(() -> writers.stream().noneMatch(Thread::isAlive));
             System.out.println("SIGKILL of a leader: longest pause of writes per shard in ms: " + pauses);
-            assertThat(pauses).hasSize(4).allMatch(pause -> pause < 2_000);
+            assertThat(pauses).as("the writers that ended without a failure").hasSize(4);
 
             cluster.start(ProcessCluster.numberOf(leader));
             cluster.awaitServing();
             load.awaitProgress(100);
             load.stopAndVerify("SIGKILL of one, seed " + seed);
+            return List.copyOf(pauses);
         }
     }
 

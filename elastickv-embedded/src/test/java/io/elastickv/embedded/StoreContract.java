@@ -243,10 +243,11 @@ abstract class StoreContract {
     @Test
     void keysExpireEverywhereAndStayAway() {
         Bytes key = b("k");
-        one.put(key, b("a"), PutOptions.defaults().expireAfter(Duration.ofMillis(400)));
+        one.put(key, b("a"), PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
         assertThat(two.get(key).orElseThrow().expiresAt()).isPresent();
         assertThat(two.metadata(key).orElseThrow().timeToLive().orElseThrow())
-                .isBetween(Duration.ofMillis(1), Duration.ofMillis(400));
+                .isBetween(Duration.ofMinutes(9), Duration.ofMinutes(10));
+        one.put(key, b("a"), PutOptions.defaults().expireAfter(Duration.ofMillis(400)));
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> three.get(key).isEmpty());

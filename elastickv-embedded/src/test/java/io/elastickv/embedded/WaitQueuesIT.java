@@ -101,7 +101,7 @@ final class WaitQueuesIT extends ServicesFixture {
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
-                    .map(through -> through.store().withTimeout(Duration.ofMillis(1_500)))
+                    .map(through -> through.store().withTimeout(Duration.ofSeconds(4)))
                     .map(store -> store.async().put(key, value))
                     .toList()
                     .forEach(put -> assertThatThrownBy(put::join)

@@ -320,7 +320,7 @@ class RedisAdapterTest {
         assertThat(most - before).isLessThan(30_000_000);
     }
 
-    private static RedisServer.Config impatient() {
+    private static RedisServer.Config disconnectingAfter(Duration unread) {
         return new RedisServer.Config(
                 "127.0.0.1",
                 0,
@@ -334,19 +334,19 @@ class RedisAdapterTest {
                 1,
                 512,
                 1 << 20,
-                Duration.ofSeconds(1),
+                unread,
                 new RequestParser.Limits(1 << 20, 100, 1 << 20),
                 InstantSource.system());
     }
 
     @Test
     void whoReadsSlowlyIsNotTakenForWhoDoesNotRead() throws Exception {
-        try (RedisServer server = new RedisServer(cluster.node(0), impatient());
+        try (RedisServer server = new RedisServer(cluster.node(0), disconnectingAfter(Duration.ofSeconds(3)));
                 RawClient client = new RawClient(server.address())) {
             client.command("SET", "a", "v".repeat(1_000_000));
             client.send(RawClient.array("GET", "a").repeat(100));
             for (int i = 0; i < 100; i++) {
-                TimeUnit.MILLISECONDS.sleep(20);
+                TimeUnit.MILLISECONDS.sleep(50);
                 assertThat(client.reply()).hasSizeGreaterThan(1_000_000);
             }
         }
@@ -355,7 +355,7 @@ class RedisAdapterTest {
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A failure would block in a socket write.
     void whoSendsWithoutEverReadingIsDisconnected() throws Exception {
-        try (RedisServer server = new RedisServer(cluster.node(0), impatient());
+        try (RedisServer server = new RedisServer(cluster.node(0), disconnectingAfter(Duration.ofSeconds(1)));
                 RawClient client = new RawClient(server.address());
                 RawClient other = new RawClient(server.address())) {
             client.command("SET", "a", "v".repeat(100_000));

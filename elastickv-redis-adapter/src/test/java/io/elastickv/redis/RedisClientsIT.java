@@ -92,8 +92,8 @@ class RedisClientsIT {
                 jedis.flushAll();
                 assertThat(jedis.set("a", "1")).isEqualTo("OK");
                 assertThat(jedis.set("a", "2", SetParams.setParams().nx())).isNull();
-                assertThat(jedis.set("b", "2", SetParams.setParams().ex(100))).isEqualTo("OK");
-                assertThat(jedis.ttl("b")).isBetween(99L, 100L);
+                assertThat(jedis.set("b", "2", SetParams.setParams().ex(1_000))).isEqualTo("OK");
+                assertThat(jedis.ttl("b")).isBetween(900L, 1_000L);
                 assertThat(jedis.mget("a", "b", "c")).containsExactly("1", "2", null);
                 assertThat(jedis.incrBy("a", 41)).isEqualTo(42);
                 assertThat(jedis.incrByFloat("f", 0.5)).isEqualTo(0.5);
@@ -200,7 +200,7 @@ class RedisClientsIT {
             try (StatefulRedisConnection<String, String> connection = client.connect()) {
                 RedisCommands<String, String> redis = connection.sync();
                 redis.flushall();
-                assertThat(redis.set("a", "1", SetArgs.Builder.ex(100))).isEqualTo("OK");
+                assertThat(redis.set("a", "1", SetArgs.Builder.ex(1_000))).isEqualTo("OK");
                 assertThat(redis.setGet("a", "2")).isEqualTo("1");
                 assertThat(redis.getex("a", io.lettuce.core.GetExArgs.Builder.ex(Duration.ofSeconds(50))))
                         .isEqualTo("2");

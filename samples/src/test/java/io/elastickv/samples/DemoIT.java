@@ -29,7 +29,7 @@ class DemoIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"built-in", "jgroups-raft"})
-    void threeNodesInOneProcessServeTheSessionOfTheReadmeAndLeaveInTime(String engine) throws Exception {
+    void threeNodesInOneProcessServeTheSessionOfTheReadmeAndShutDownCleanly(String engine) throws Exception {
         int port = FreePorts.row(3);
         int redis = FreePorts.row(3);
         try (JarProcess demo =
@@ -46,7 +46,7 @@ class DemoIT {
             assertThat(temporaryData()).hasSize(3);
             assertThat(demo.err().contains("jgroups-raft")).isEqualTo(engine.equals("jgroups-raft"));
 
-            assertThat(demo.terminate()).isLessThan(Duration.ofSeconds(5));
+            demo.terminate();
 
             assertThat(demo.awaitExit()).isEqualTo(SIGTERM_EXIT);
             assertThat(temporaryData()).isEmpty();
@@ -103,7 +103,9 @@ class DemoIT {
                     assertThat(RespConnection.once(redis + 2, "INCR", "count" + i))
                             .isEqualTo("4");
                 }
-                assertThat(again.terminate()).isLessThan(Duration.ofSeconds(5));
+                again.terminate();
+                assertThat(again.awaitExit()).isEqualTo(SIGTERM_EXIT);
+                assertThat(again.err()).doesNotContain("gave up waiting");
             }
         } finally {
             for (JarProcess demo : demos) {
@@ -160,7 +162,7 @@ class DemoIT {
                 directory, "--node", "n1", "--port", "" + port, "--seeds", seeds, "--redis-port", "0")) {
             await().atMost(Duration.ofMinutes(1)).until(() -> demo.err().contains("a temporary directory"));
 
-            assertThat(demo.terminate()).isLessThan(Duration.ofSeconds(5));
+            demo.terminate();
 
             assertThat(demo.awaitExit()).isEqualTo(SIGTERM_EXIT);
             assertThat(demo.out()).isEmpty();

@@ -53,6 +53,7 @@ final class JarProcess implements AutoCloseable {
         Path err = Files.createTempFile(directory, "process", ".err");
         List<String> command = new ArrayList<>();
         command.add(javaHome.resolve("bin").resolve("java").toString());
+        command.add("-XX:TieredStopAtLevel=1"); // The process ends before the optimizing compiler would pay off.
         command.addAll(jvmOptions);
         command.addAll(List.of("-Djava.io.tmpdir=" + directory, "-jar", System.getProperty(jarProperty)));
         command.addAll(List.of(arguments));
@@ -87,12 +88,10 @@ final class JarProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Asks the process to exit, as a service manager or Ctrl-C would, and returns how long the shutdown took. */
-    Duration terminate() throws InterruptedException {
-        long startNanos = System.nanoTime();
+    /** Asks the process to exit, as a service manager or Ctrl-C would, and waits until it has exited. */
+    void terminate() throws InterruptedException {
         process.destroy();
         awaitExit();
-        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     /** Kills the process like {@code kill -9} and waits until it has exited. */

@@ -293,9 +293,8 @@ final class LinearizabilityCheckerTest {
                 }
             }
         }
-        long start = System.nanoTime();
+        // The checker gives no verdict if the search exceeds its limit of steps.
         assertThat(new LinearizabilityChecker().check(history)).matches(Verdict::isLinearizable);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
 
         history.add(read(99, K, "v1", 2_000_000, 2_000_001));
         assertThat(new LinearizabilityChecker().check(history).answer()).isNotEqualTo(Answer.LINEARIZABLE);

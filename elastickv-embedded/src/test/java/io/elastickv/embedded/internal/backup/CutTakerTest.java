@@ -89,6 +89,15 @@ class CutTakerTest {
     }
 
     private Cut take() throws Exception {
+        return take(30 * SECOND, 30 * SECOND);
+    }
+
+    /** Takes a cut with short timeouts, for the tests that expect a timeout to expire. */
+    private Cut takeBriefly() throws Exception {
+        return take(SECOND / 5, SECOND);
+    }
+
+    private Cut take(long leadersTimeoutNanos, long timeoutNanos) throws Exception {
         long now = System.nanoTime();
         return new CutTaker(
                         new LeaderCalls(this::call),
@@ -96,7 +105,7 @@ class CutTakerTest {
                         Bytes.empty(),
                         1,
                         millis -> paused += millis)
-                .take(now + SECOND / 5, now + SECOND);
+                .take(now + leadersTimeoutNanos, now + timeoutNanos);
     }
 
     @Test
@@ -122,7 +131,7 @@ class CutTakerTest {
     @Test
     void nobodyStandsStillForAShardWithoutALeader() {
         leaders = (node, method, request) -> request.shard() == 1 ? null : granted(request);
-        assertThatThrownBy(this::take)
+        assertThatThrownBy(this::takeBriefly)
                 .isInstanceOf(ExportFailedException.class)
                 .hasMessage("not every shard has a leader with a majority: shard 1: node n1 did not answer");
         assertThat(asked).noneMatch(call -> call.startsWith("freeze"));
@@ -131,7 +140,7 @@ class CutTakerTest {
     @Test
     void aShardWhoseLeaderIsNotKnownIsNamed() {
         shards.get(2).forget("n2");
-        assertThatThrownBy(this::take).hasMessageContaining("shard 2 has no known leader");
+        assertThatThrownBy(this::takeBriefly).hasMessageContaining("shard 2 has no known leader");
         assertThat(asked).noneMatch(call -> call.startsWith("freeze"));
     }
 
@@ -149,7 +158,7 @@ class CutTakerTest {
         leaders = (node, method, request) -> request.shard() == 1 && System.nanoTime() - until < 0
                 ? BackupProtocol.encode(new Refusal(1, "n1", "a checkpoint is being written"))
                 : granted(request);
-        assertThat(take().parts()).hasSize(3);
+        assertThat(take(SECOND / 5, 30 * SECOND).parts()).hasSize(3);
     }
 
     @Test
@@ -195,7 +204,7 @@ class CutTakerTest {
         leaders = (node, method, request) -> request.argument() == BackupProtocol.AWAIT_TURN
                 ? BackupProtocol.encode(new Refusal(1, "n0", "earlier snapshots are waiting"))
                 : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("use a longer timeout");
+        assertThatThrownBy(this::takeBriefly).hasMessageContaining("use a longer timeout");
         assertThat(asked)
                 .endsWith("leave 0 at n0", "end 0 at n0", "end 1 at n1", "end 2 at n2")
                 .noneMatch(call -> call.startsWith("freeze"));
@@ -206,7 +215,7 @@ class CutTakerTest {
         leaders = (node, method, request) -> request.shard() == 1
                 ? BackupProtocol.encode(new Refusal(1, "n1", "an earlier backup or scan is using the shard"))
                 : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("an earlier backup or scan");
+        assertThatThrownBy(this::takeBriefly).hasMessageContaining("an earlier backup or scan");
         assertThat(asked).endsWith("end 0 at n0", "end 1 at n1", "end 2 at n2");
     }
 
@@ -217,7 +226,7 @@ class CutTakerTest {
             ranks.add(request.argument());
             return BackupProtocol.encode(new Refusal(1, node, "an earlier backup or scan is using the shard"));
         };
-        assertThatThrownBy(this::take).isInstanceOf(ExportFailedException.class);
+        assertThatThrownBy(this::takeBriefly).isInstanceOf(ExportFailedException.class);
         assertThat(ranks).containsExactly(1L, Long.MAX_VALUE);
     }
 
@@ -231,7 +240,7 @@ class CutTakerTest {
             await().until(() -> System.nanoTime() - pastDeadline >= 0);
             return null;
         };
-        assertThatThrownBy(this::take)
+        assertThatThrownBy(this::takeBriefly)
                 .hasMessageContaining("an earlier backup or scan")
                 .hasMessageNotContaining("majority");
     }
@@ -249,10 +258,11 @@ class CutTakerTest {
     @Test
     void answersThatMakeNoSenseAreRefusals() {
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {9, 9, 9} : granted(request);
-        assertThatThrownBy(this::take)
+        assertThatThrownBy(this::takeBriefly)
                 .hasMessageContaining("node n0 sent an invalid response: an answer: of version 9");
         leaders = (node, method, request) -> request.shard() == 0 ? new byte[] {2, 1, 0} : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("node n0 sent an invalid response: an answer: cut short");
+        assertThatThrownBy(this::takeBriefly)
+                .hasMessageContaining("node n0 sent an invalid response: an answer: cut short");
     }
 
     @Test

@@ -33,6 +33,7 @@ class ExporterTest {
     private Path directory;
 
     private final List<ShardRoute> shards = new ArrayList<>();
+    private final long startNanos = System.nanoTime();
     private long aheadNanos;
     private long fetchNanos;
     private long silentSinceNanos;
@@ -52,7 +53,7 @@ class ExporterTest {
     }
 
     private long now() {
-        return System.nanoTime() + aheadNanos;
+        return startNanos + aheadNanos;
     }
 
     /**

@@ -78,7 +78,7 @@ class EventLoopTest {
             int caller = i;
             Thread thread = new Thread(() -> {
                 Semaphore answered = new Semaphore(0);
-                for (int round = 0; System.nanoTime() - end < 0; round++) {
+                for (int round = 0; round < 1000 || System.nanoTime() - end < 0; round++) {
                     // The spin time varies, so that a submission can hit the loop at every step on its way to sleep.
                     long spinUntil = System.nanoTime() + (round * 37L + caller * 1013L) % 20_000;
                     while (System.nanoTime() - spinUntil < 0) {
@@ -115,7 +115,7 @@ class EventLoopTest {
     void everyAcceptedTaskRunsEvenIfTheLoopIsEnding() throws Exception {
         long end = System.nanoTime() + 3_000_000_000L;
         int rounds = 0;
-        while (System.nanoTime() - end < 0) {
+        while (rounds < 4 || System.nanoTime() - end < 0) {
             EventLoop loop = started();
             AtomicInteger taken = new AtomicInteger();
             AtomicInteger ran = new AtomicInteger();
@@ -144,7 +144,6 @@ class EventLoopTest {
             assertThat(ran.get()).as("round %d", rounds).isEqualTo(taken.get());
             rounds++;
         }
-        assertThat(rounds).isGreaterThan(3);
     }
 
     @Test
@@ -152,15 +151,15 @@ class EventLoopTest {
         EventLoop loop = started();
         CountDownLatch go = new CountDownLatch(1);
         AtomicInteger ran = new AtomicInteger();
+        CompletableFuture<Thread> thread = CompletableFuture.supplyAsync(Thread::currentThread, loop);
         loop.execute(() -> awaitUninterruptibly(go));
         for (int i = 0; i < 1000; i++) {
             loop.execute(ran::incrementAndGet);
         }
         loop.execute(() -> loop.execute(ran::incrementAndGet));
         go.countDown();
-        long closedAt = System.nanoTime();
         loop.close();
-        assertThat(System.nanoTime() - closedAt).isLessThan(4_000_000_000L);
+        assertThat(thread.join().isAlive()).isFalse();
         assertThat(ran).hasValue(1001);
         assertThatThrownBy(() -> loop.execute(() -> {}))
                 .isInstanceOf(RejectedExecutionException.class)
