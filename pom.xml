@@ -127,14 +127,17 @@
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
 
         <test.jvmFlags>-Xmx1g -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
+        <!-- Integration tests run much code only briefly, so the optimizing compiler would use about as much CPU time
+             as the tests. The unit tests keep that compiler. The code cache keeps its usual size. -->
+        <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</it.jvmFlags>
         <test.groups/>
         <!-- Simulation tests run on virtual time, so other load on the CPU cannot affect their results. -->
         <simulation.groups>simulation</simulation.groups>
         <simulation.forks>2</simulation.forks>
         <test.excludedGroups>soak,extended</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
-        <!-- The number of processes that run the unit tests. Each process chooses ports from its own range. With
-             two processes on two CPUs, the failure detector tests are occasionally starved of CPU for a second. -->
+        <!-- The number of processes that run the unit tests. Each process chooses ports from its own range, and
+             FreePorts has four ranges. -->
         <test.forks>1</test.forks>
         <!-- Integration tests can run in parallel, because they mostly wait for timeouts and for other processes. -->
         <it.forks>2</it.forks>
@@ -466,7 +469,7 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${it.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${it.forks}</forkCount>
@@ -546,6 +549,7 @@
                         <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
                         <!-- The builders refer to internal classes, which the exclusion removes from the sources. -->
                         <additionalOptions>-sourcepath "${project.build.sourceDirectory}"</additionalOptions>
+                        <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
                         <doclint>all</doclint>
                         <failOnWarnings>true</failOnWarnings>
                         <quiet>true</quiet>
@@ -755,6 +759,7 @@
                 <test.groups>soak</test.groups>
                 <simulation.groups>soak &amp; simulation</simulation.groups>
                 <test.excludedGroups/>
+                <it.jvmFlags/>
                 <test.timeoutSeconds>14400</test.timeoutSeconds>
             </properties>
         </profile>

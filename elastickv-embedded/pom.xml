@@ -16,6 +16,9 @@
 
     <properties>
         <module.name>io.elastickv.embedded</module.name>
+        <!-- Most unit tests of this module use one thread, and most integration tests wait for half of their time. -->
+        <test.forks>2</test.forks>
+        <it.forks>3</it.forks>
     </properties>
 
     <dependencies>
@@ -202,8 +205,8 @@
                             <excludedGroups>${test.excludedGroups},alone</excludedGroups>
                         </configuration>
                     </execution>
-                    <!-- Tests that measure time while processes start run alone, so that they do not compete with
-                         other tests for the CPU. -->
+                    <!-- Tests whose processes keep all CPUs busy run alone. Beside other tests they would take
+                         several times as long, and they would starve the other tests. -->
                     <execution>
                         <id>alone</id>
                         <goals>
@@ -219,4 +222,15 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <!-- The soak tests keep the CPUs busy, so fewer of them run at the same time. -->
+        <profile>
+            <id>soak</id>
+            <properties>
+                <test.forks>1</test.forks>
+                <it.forks>2</it.forks>
+            </properties>
+        </profile>
+    </profiles>
 </project>

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas are only placed on nodes that have the memory for them. */
+@Tag("alone")
 class RepairMemoryIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

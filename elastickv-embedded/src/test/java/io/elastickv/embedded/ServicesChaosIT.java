@@ -45,6 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code -Delastickv.chaos.seconds} and {@code -Delastickv.chaos.seed} work as in {@link PartitionIT}.
  */
 @Tag("netns")
+@Tag("alone")
 final class ServicesChaosIT {
     private static final int SIZE = 5;
     private static final long EPOCH_NANOS = 15_000_000_000L;
