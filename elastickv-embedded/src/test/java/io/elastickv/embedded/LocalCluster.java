@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -245,17 +244,13 @@ public final class LocalCluster implements AutoCloseable {
         if (!settings.drivesPlacement) {
             builder.withoutPlacementDriver();
         }
-        settings.engine.configureMember(builder, memberNames());
         settings.customization.accept(i, builder);
         return builder;
     }
 
-    /** Returns a builder for an additional node that does not vote. The caller closes the node. */
+    /** Returns a builder for an additional node without storage. The caller closes the node. */
     public Elastickv clientBuilder(String name) {
-        Elastickv builder = base(name);
-        Path unused = directory.resolve(name + "-" + UUID.randomUUID());
-        settings.engine.configureClient(builder, memberNames(), seeds(), "127.0.0.1", unused);
-        return builder;
+        return base(name).storageless().seeds(seeds());
     }
 
     private List<String> memberNames() {
@@ -264,11 +259,13 @@ public final class LocalCluster implements AutoCloseable {
 
     private Elastickv base(String name) {
         AtomicLong offset = clockOffsets.computeIfAbsent(name, any -> new AtomicLong());
-        return Elastickv.builder()
+        Elastickv builder = Elastickv.builder()
                 .name(name)
                 .requestTimeout(settings.requestTimeout)
                 .electionTimeout(settings.electionTimeout)
                 .faults(network, () -> System.currentTimeMillis() + offset.get());
+        settings.engine.select(builder, memberNames());
+        return builder;
     }
 
     /** Returns the addresses of all members. */
@@ -325,16 +322,25 @@ public final class LocalCluster implements AutoCloseable {
         return Arrays.stream(nodes).filter(node -> node != null).toList();
     }
 
-    /**
-     * Starts an additional node that does not vote. On the default engine, the node has no storage. The node is closed
-     * together with the cluster.
-     */
+    /** Starts an additional node without storage. The node is closed together with the cluster. */
     public ElastickvNode startClient(String name) {
-        ElastickvNode client = clientBuilder(name).start();
+        return startAdditional(clientBuilder(name));
+    }
+
+    /** Starts an additional node with storage that joins the cluster. The node is closed together with the cluster. */
+    public ElastickvNode startJoining(String name) {
+        return startAdditional(base(name)
+                .address("127.0.0.1", FreePorts.choose())
+                .join(seeds())
+                .dataDirectory(directory.resolve(name)));
+    }
+
+    private ElastickvNode startAdditional(Elastickv builder) {
+        ElastickvNode node = builder.start();
         synchronized (clients) {
-            clients.add(client);
+            clients.add(node);
         }
-        return client;
+        return node;
     }
 
     // ---- waiting

@@ -16,8 +16,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test cluster whose members run in separate processes, which can be killed and paused. A node that does not vote
- * runs in this process as the client. The cluster uses the {@link TestEngine} under test. There are three members by
+ * A test cluster whose members run in separate processes, which can be killed and paused. A node without storage runs
+ * in this process as the client. The cluster uses the {@link TestEngine} under test. There are three members by
  * default. They are numbered from 0 and named {@code p0}, {@code p1} and so on. This class is not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
@@ -102,11 +102,14 @@ final class ProcessCluster implements AutoCloseable {
         return Integer.parseInt(name.substring(1));
     }
 
-    /** Returns a builder for a node in this process that does not vote. */
+    /** Returns a builder for a node without storage in this process. */
     Elastickv clientBuilder(String name) {
-        Elastickv builder = Elastickv.builder().name(name);
-        TestEngine.underTest()
-                .configureClient(builder, memberNames(), seeds(), machines.addressOfClient(), directory.resolve(name));
+        Elastickv builder = Elastickv.builder()
+                .name(name)
+                .address(machines.addressOfClient(), 0)
+                .storageless()
+                .seeds(seeds());
+        TestEngine.underTest().select(builder, memberNames());
         return builder;
     }
 

@@ -136,7 +136,7 @@ public final class ProcessNode {
         }
         if (settings.containsKey("members")) {
             TestEngine.underTest()
-                    .configureMember(builder, List.of(settings.get("members").split(",")));
+                    .select(builder, List.of(settings.get("members").split(",")));
         }
         Optional.ofNullable(settings.get("secret")).ifPresent(builder::sharedSecret);
         Optional.ofNullable(settings.get("memoryLimit")).map(Long::valueOf).ifPresent(builder::memoryLimit);

@@ -1,6 +1,5 @@
 package io.elastickv.embedded;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.ServiceLoader;
 
@@ -13,16 +12,7 @@ import java.util.ServiceLoader;
 public interface TestEngine {
 
     /** The default engine of Elastickv. */
-    TestEngine BUILT_IN = new TestEngine() {
-        @Override
-        public void configureMember(Elastickv builder, List<String> members) {}
-
-        @Override
-        public void configureClient(
-                Elastickv builder, List<String> members, List<String> seeds, String host, Path directory) {
-            builder.address(host, 0).seeds(seeds).storageless();
-        }
-    };
+    TestEngine BUILT_IN = (builder, members) -> {};
 
     /** Returns the engine that is registered on the class path, or {@link #BUILT_IN} if none is registered. */
     static TestEngine underTest() {
@@ -35,19 +25,9 @@ public interface TestEngine {
     }
 
     /**
-     * Selects this engine for a member of a cluster.
+     * Selects this engine in the builder of a node.
      *
      * @param members the names of the founding members
      */
-    void configureMember(Elastickv builder, List<String> members);
-
-    /**
-     * Selects this engine for a node that sends requests but does not vote.
-     *
-     * @param members the names of the founding members
-     * @param seeds the addresses of the founding members
-     * @param host the address at which the members reach the node
-     * @param directory an unused directory, for an engine whose nodes always store data
-     */
-    void configureClient(Elastickv builder, List<String> members, List<String> seeds, String host, Path directory);
+    void select(Elastickv builder, List<String> members);
 }

@@ -172,7 +172,8 @@ final class WatchIT extends ServicesFixture {
         WatchCursor old = busy.now();
         WatchCursor ofQuiet = quiet.now();
         node.store().put(b("{b}quiet"), b("kept"));
-        for (int i = 0; i < 17; i++) {
+        // The history of the whole cluster is limited to 64 MiB, which the shards divide among themselves.
+        for (int i = 0; i <= 64 / node.cluster().shards().size(); i++) {
             node.store().put(b("{b}busy"), Bytes.copyOf(new byte[1 << 20]));
         }
         node.store().put(b("{b}busy"), b("state"));

@@ -1,10 +1,8 @@
 package io.elastickv.jgroupsraft;
 
 import io.elastickv.embedded.Elastickv;
-import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TestEngine;
-import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -19,15 +17,7 @@ public final class JGroupsTestEngine implements TestEngine {
     }
 
     @Override
-    public void configureMember(Elastickv builder, List<String> members) {
+    public void select(Elastickv builder, List<String> members) {
         builder.replication(JGroupsRaft.members(members.toArray(String[]::new)));
-    }
-
-    /** Configures a learner, which receives the log but does not vote. */
-    @Override
-    public void configureClient(
-            Elastickv builder, List<String> members, List<String> seeds, String host, Path directory) {
-        configureMember(builder, members);
-        builder.address(host, FreePorts.choose()).join(seeds).dataDirectory(directory);
     }
 }

@@ -105,7 +105,7 @@ class ReplicaClusterTest {
         try (Incrementers load = new Incrementers(cluster.store(follower), "joining")) {
             awaitCompaction(cluster.running());
 
-            joined = cluster.startClient("n3");
+            joined = cluster.startJoining("n3");
             joined.awaitReady(PATIENCE);
             cluster.node(leader).admin().addReplica(0, "n3", PATIENCE);
 

@@ -67,7 +67,7 @@ public class SmallHeapTest {
             for (int i = 0; i < KEYS; i++) {
                 cluster.store(0).put(key(i), value(i));
             }
-            try (ElastickvNode joined = cluster.startClient("n1")) {
+            try (ElastickvNode joined = cluster.startJoining("n1")) {
                 joined.awaitReady(PATIENCE);
                 verify(joined);
                 assertThat(joined.metrics().snapshotsInstalled()).isPositive();
