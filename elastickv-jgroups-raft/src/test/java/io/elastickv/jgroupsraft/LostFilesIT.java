@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members whose files were damaged or deleted while the members were stopped. */
 final class LostFilesIT {
@@ -132,6 +133,37 @@ final class LostFilesIT {
                 awaitLocalValue(cluster, member, value("before " + member));
                 makeLeader(cluster, member);
                 assertThat(cluster.node(member).metrics().snapshotsInstalled()).isPositive();
+            }
+        }
+    }
+
+    @Test
+    @Tag("extended")
+    void aFollowerThatIsRestoredFromAnOlderCopyOfItsDirectoryCatchesUp(@TempDir Path copy) throws IOException {
+        try (LocalCluster cluster = JGroupsTestEngine.cluster().startAndAwaitReady()) {
+            int leader = cluster.awaitLeaderOf(0);
+            int victim = (leader + 1) % 3;
+            cluster.store(leader).put(KEY, value("old"));
+            awaitLocalValue(cluster, victim, value("old"));
+            cluster.stop(victim);
+            copy(cluster.directoryOf(victim), copy.resolve("data"));
+            cluster.restart(victim);
+            cluster.store(leader).put(KEY, value("new"));
+            awaitLocalValue(cluster, victim, value("new"));
+            cluster.crash(victim);
+            cluster.wipe(victim);
+            copy(copy.resolve("data"), cluster.directoryOf(victim));
+
+            cluster.restart(victim);
+
+            awaitLocalValue(cluster, victim, value("new"));
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
             }
         }
     }

@@ -17,9 +17,17 @@ record Extent(long base, long last, List<TermRun> runs) {
         return new Extent(group.firstIndex() - 1, last, group.termRuns());
     }
 
-    /** Returns the term at {@code index}: 0 for index 0, and -1 for any other index without an entry. */
+    /** Returns the index of the first entry, which is the base after a compaction, or 0 if the log is empty. */
+    long first() {
+        return Math.min(Math.max(1, base), last);
+    }
+
+    /**
+     * Returns the term at {@code index}: 0 for index 0, and -1 for any other index before the base or after the last
+     * entry.
+     */
     long termAt(long index) {
-        if (index > base && index <= last) {
+        if (index >= base && index <= last) {
             for (int i = runs.size() - 1; i >= 0; i--) {
                 if (runs.get(i).firstIndex() <= index) {
                     return runs.get(i).term();

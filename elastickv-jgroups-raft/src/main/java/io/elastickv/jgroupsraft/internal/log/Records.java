@@ -45,6 +45,11 @@ final class Records {
         return new LogEntry(index, term, EntryKind.NOOP, EMPTY);
     }
 
+    /** Returns an entry of which only the term is known. */
+    static org.jgroups.protocols.raft.LogEntry withoutCommand(long term) {
+        return new org.jgroups.protocols.raft.LogEntry(term, EMPTY);
+    }
+
     static boolean isEndMarker(LogEntry record) {
         return record.kind() == EntryKind.NOOP;
     }

@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  * The only exception is the commit index, which is stored with the next batch. After an I/O error or a checksum
  * mismatch, the failing call and all later reads and writes throw a {@link LogException}.
  *
- * <p>The log stores no snapshots, because the state is kept in checkpoint files.
+ * <p>The log stores no snapshots, because the state is kept in checkpoint files. After {@link #truncate} or
+ * {@link #reinitializeTo}, the first entry has its term but an empty command, so it must not be applied or replicated.
+ * Keeping the command would keep the entry's whole segment file on the disk of an idle node.
  *
  * <p>This class is thread-safe. Indexes, terms and cached entries can be read while another thread waits for the disk.
  * A thread must not be interrupted during a call, because the interrupt closes the file and stops the log. The log
@@ -176,8 +178,7 @@ public final class SyncedLog implements Log {
     /** Returns the index of the first entry, or 0 if the log is empty. */
     @Override
     public long firstAppended() {
-        Extent current = extent;
-        return current.last() == 0 ? 0 : current.base() + 1;
+        return extent.first();
     }
 
     /** Returns the index of the last entry, or 0 if the log is empty. */
@@ -269,8 +270,11 @@ public final class SyncedLog implements Log {
     }
 
     private synchronized @Nullable LogEntry load(long index) {
-        if (index <= extent.base() || index > lastAppended()) {
+        if (index < 1 || index < extent.base() || index > lastAppended()) {
             return null;
+        }
+        if (index == extent.base()) {
+            return Records.withoutCommand(termAt(index));
         }
         LogEntry cached = readAhead.get(index);
         if (cached != null) {
@@ -283,7 +287,7 @@ public final class SyncedLog implements Log {
 
     @Override
     public void forEach(ObjLongConsumer<LogEntry> action, long from, long to) {
-        for (long index = Math.max(from, extent.base() + 1); index <= Math.min(to, lastAppended()); index++) {
+        for (long index = Math.max(from, firstAppended()); index <= Math.min(to, lastAppended()); index++) {
             LogEntry entry = get(index);
             if (entry != null) {
                 action.accept(entry, index);
@@ -297,12 +301,12 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Compacts the entries before {@code index}, or before the commit index if that is lower, and frees the segment
-     * files that contain only compacted entries. A durable checkpoint must cover the entries.
+     * Makes {@code index}, or the commit index if that is lower, the first entry, and discards that entry's command.
+     * Frees the segment files that contain no later entries. A durable checkpoint must cover the first entry.
      */
     @Override
     public synchronized void truncate(long index) {
-        long base = Math.min(index, commitIndex) - 1;
+        long base = Math.min(index, commitIndex);
         if (base > extent.base()) {
             disk.write(newBatch().addBase(GROUP, base, termAt(base)));
             extent = Extent.of(group, lastAppended());
@@ -312,20 +316,20 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Atomically replaces all entries with one committed entry. A durable checkpoint must cover that entry.
+     * Atomically replaces all entries with one committed entry, of which only the term is stored. A durable checkpoint
+     * must cover that entry.
      *
      * @throws IllegalStateException if {@code index} is not after the commit index
      */
     @Override
     public synchronized void reinitializeTo(long index, LogEntry entry) {
         requireUncommitted(index);
-        // The write-ahead log requires a term for the last compacted entry. That term is never read back, so the new
-        // entry's term can stand in for it, unless the log has an entry there that is committed.
-        LogBatch batch = newBatch(entry.term());
-        if (index - 1 > extent.base()) {
-            batch.addBase(GROUP, index - 1, index - 1 <= commitIndex ? termAt(index - 1) : entry.term());
+        LogBatch batch = newBatch(entry.term()).addBase(GROUP, index, entry.term());
+        if (termAt(index) == entry.term() && index < lastAppended()) {
+            // The write-ahead log keeps the entries after a base that matches.
+            batch.add(GROUP, Records.endMarker(index + 1, termAt(index + 1)));
         }
-        disk.write(batch.add(GROUP, Records.toRecord(index, entry)).addCommit(GROUP, index));
+        disk.write(batch);
         uncacheFrom(0);
         extent = Extent.of(group, index);
         commitIndex = index;
@@ -357,7 +361,7 @@ public final class SyncedLog implements Log {
     @Override
     public long size() {
         Extent current = extent;
-        return current.last() - current.base();
+        return current.last() == 0 ? 0 : current.last() - current.first() + 1;
     }
 
     /** Returns the size of the segment files in use, including preallocated space and compacted entries. */

@@ -102,7 +102,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
         this.applier = new Applier(machine, proposals, start, machine.appliedIndex());
         this.snapshots = new LogSnapshots(files, machine, applier);
         List<Snapshot> usable = snapshots.stored().stream()
-                .filter(stored -> stored.index() >= firstIndex(log) - 1 && stored.index() <= start.index())
+                .filter(stored -> stored.index() >= log.firstIndex() - 1 && stored.index() <= start.index())
                 .toList();
         this.checkpoints = new GroupCheckpoints(GROUP_ID, loop, snapshots, answers, usable, 0, this::scheduleStep);
         this.checkpointRequests = new ReplicaCheckpoints(checkpoints, snapshots, applier, scheduleCheckpoint);
@@ -119,15 +119,6 @@ public final class JGroupsReplica implements CheckpointedReplica {
     void start(SafeRaft protocol) {
         raft = protocol;
         onLoop(() -> loop.addTicker(ticker));
-    }
-
-    /**
-     * Returns the index of the first entry that can be replayed. After a compaction, the log also keeps the preceding
-     * entry, but only for the sake of its term.
-     */
-    static long firstIndex(GroupLog log) {
-        long first = log.firstIndex();
-        return first == 1 ? 1 : first + 1;
     }
 
     private SafeRaft raft() {
@@ -264,7 +255,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
             }
         }
         long index = checkpointRequests.compactionIndex(pressing);
-        if (index >= firstIndex(log)) {
+        if (index >= log.firstIndex()) {
             snapshots.compacted(index);
             raft().compact(index, pressing);
         }

@@ -102,7 +102,7 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
         boolean recovered = false;
         try {
             CheckpointDirectory directory = CheckpointDirectory.open(context.files(), context.checkpoints(), GROUP_ID);
-            long firstIndex = JGroupsReplica.firstIndex(context.log().group(GROUP_ID));
+            long firstIndex = context.log().group(GROUP_ID).firstIndex();
             JGroupsShard shard = new JGroupsShard(context, machine, directory, load(directory, firstIndex, machine));
             recovered = true;
             return shard;

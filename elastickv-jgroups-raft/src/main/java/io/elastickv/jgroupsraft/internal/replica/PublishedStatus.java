@@ -66,7 +66,7 @@ final class PublishedStatus {
 
     private ReplicaStatus describe(RaftStatus raft, long commitIndex, boolean failed) {
         long committed = Math.max(commitIndex, applier.receivedIndex());
-        long firstIndex = JGroupsReplica.firstIndex(log);
+        long firstIndex = log.firstIndex();
         return new ReplicaStatus(
                 raft.leading() ? Role.LEADER : Role.FOLLOWER,
                 raft.term(),

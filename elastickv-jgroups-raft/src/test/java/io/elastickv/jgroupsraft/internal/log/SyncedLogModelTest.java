@@ -159,7 +159,9 @@ class SyncedLogModelTest {
                 }
                 case 6 -> {
                     long index = random.nextLong(Math.max(0, next.commit - 5), next.last() + 2);
-                    next.entries.headMap(Math.min(index, next.commit)).clear();
+                    long first = Math.min(index, next.commit);
+                    next.entries.headMap(first).clear();
+                    next.entries.computeIfPresent(first, (key, entry) -> Logs.entry(entry.term(), ""));
                     return log -> log.truncate(index);
                 }
                 case 7 -> {
@@ -183,9 +185,10 @@ class SyncedLogModelTest {
         }
 
         Consumer<SyncedLog> reinitialize(Model next, long index) {
-            LogEntry entry = entry(termFrom(next, next.commit));
+            boolean matches = index <= next.last() && random.nextBoolean();
+            LogEntry entry = entry(matches ? next.termAt(index) : termFrom(next, next.commit));
             next.entries.clear();
-            next.entries.put(index, entry);
+            next.entries.put(index, Logs.entry(entry.term(), ""));
             next.commit = index;
             return log -> log.reinitializeTo(index, entry);
         }

@@ -179,7 +179,7 @@ class SyncedLogTest {
         log.append(101, entries(3, "t"));
         cutPower();
 
-        assertThat(contents(log)).containsExactly("100:3:s", "101:3:t");
+        assertThat(contents(log)).containsExactly("100:3:", "101:3:t");
         assertThat(List.of(log.firstAppended(), log.commitIndex(), log.size())).containsExactly(100L, 100L, 2L);
     }
 
@@ -306,6 +306,19 @@ class SyncedLogTest {
         assertThat(log.votedForId()).isEqualTo("b");
     }
 
+    @Test
+    void aFullyCompactedIdleLogShrinksToOneSmallSegment() {
+        log.commitIndex(log.append(1, entries(1, "x".repeat(100_000))));
+        log.nodeLog().shrink();
+        log.maintain();
+
+        log.truncate(1);
+
+        assertThat(bytesOnDisk()).isLessThanOrEqualTo(Logs.SEGMENT_BYTES);
+        cutPower();
+        assertThat(contents(log)).containsExactly("1:1:");
+    }
+
     private long bytesOnDisk() {
         return files.files().stream()
                 .mapToLong(file -> files.content(file).length)
@@ -323,8 +336,8 @@ class SyncedLogTest {
         });
 
         while (!writer.isDone()) {
-            log.forEach((entry, index) ->
-                    assertThat(new String(entry.command(), UTF_8)).isEqualTo("entry " + index));
+            log.forEach((entry, index) -> assertThat(new String(entry.command(), UTF_8))
+                    .isEqualTo(index <= log.firstAppended() && entry.length() == 0 ? "" : "entry " + index));
         }
 
         writer.get(1, TimeUnit.MINUTES);
@@ -368,9 +381,7 @@ class SyncedLogTest {
                         hex("00000001 01 02 0000 00000000 0000000000000002 0000000000000002 79"),
                         hex("00000000 03 00 0000 00000000 0000000000000002 0000000000000000"),
                         hex("00000000 01 00 0000 00000000 0000000000000003 0000000000000002"),
-                        hex("00000000 04 01 0000 00000000 0000000000000008 0000000000000002"),
-                        hex("00000001 01 01 0000 00000000 0000000000000009 0000000000000002 73"),
-                        hex("00000000 03 00 0000 00000000 0000000000000009 0000000000000000"));
+                        hex("00000000 04 01 0000 00000000 0000000000000009 0000000000000002"));
     }
 
     private static String hex(String fields) {
