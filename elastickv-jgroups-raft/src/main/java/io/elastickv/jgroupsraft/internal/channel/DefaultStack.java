@@ -16,6 +16,7 @@ import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
+import org.jgroups.util.NameCache;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +66,7 @@ final class DefaultStack extends OwnedStack {
         // the transport forgets the member's address, or each retransmission would log a warning.
         unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
-        GMS membership = new GMS()
+        GMS membership = new QuietGms()
                 .setJoinTimeout(500)
                 .setLeaveTimeout(200)
                 .setMaxJoinAttempts(6)
@@ -113,6 +114,15 @@ final class DefaultStack extends OwnedStack {
                     }
                 }
             }
+        }
+
+        /** Does the same as the standard method, but without logging the address at level INFO. */
+        @Override
+        protected JChannel setAddress() {
+            local_addr = generateAddress(name);
+            NameCache.add(local_addr, name);
+            prot_stack.getProtocols().forEach(protocol -> protocol.setAddress(local_addr));
+            return this;
         }
     }
 }

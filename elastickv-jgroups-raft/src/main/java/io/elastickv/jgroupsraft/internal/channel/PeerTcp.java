@@ -66,6 +66,7 @@ public final class PeerTcp extends BasicTCP {
         tcp_nodelay = true;
         use_vthreads = false;
         bundler_type = "no-bundler"; // Frames are already bundles.
+        message_processing_policy = null; // A name would replace the following policy.
         msg_processing_policy = new FramesOnReaderThread();
         // A restarted node has a new logical address but the same port, so forget old logical addresses soon.
         logical_addr_cache_expiration = 10_000;

@@ -4,6 +4,7 @@ import static io.elastickv.jgroupsraft.internal.channel.Endpoint.ECHO;
 import static io.elastickv.jgroupsraft.internal.channel.Endpoint.PATIENCE;
 import static io.elastickv.jgroupsraft.internal.channel.Endpoint.SILENT;
 import static io.elastickv.jgroupsraft.internal.channel.Endpoint.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -77,6 +78,21 @@ class ChannelRpcTest {
                 .succeedsWithin(PATIENCE)
                 .isEqualTo(RpcFailure.NO_ANSWER);
         assertThat(a.channel.rpc().pendingCalls()).isZero();
+    }
+
+    @Test
+    void requestsAreServedWithoutAThreadSwitch() {
+        b.channel
+                .rpc()
+                .register(
+                        13,
+                        (from, payload, responder) ->
+                                responder.reply(Thread.currentThread().getName().getBytes(UTF_8)));
+
+        eventually()
+                .untilAsserted(() -> assertThat(new String(
+                                (byte[]) a.call("b", 13, HELLO, PATIENCE).join(), UTF_8))
+                        .startsWith("elastickv-b-net-receive"));
     }
 
     @Test

@@ -66,24 +66,25 @@ class DefaultStackTest {
     }
 
     @Test
-    void aNormalStartAndStopLogsNoWarningAndLeavesNoThread() {
+    void aNormalStartAndStopLogsNothingAndLeavesNoThread() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-        ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-        warnings.start();
-        root.addAppender(warnings);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        root.addAppender(logged);
+        Level level = root.getLevel();
+        root.setLevel(Level.INFO);
         try {
             awaitTogether(start("a", 0), start("b", 1), start("c", 2));
             assertThat(endpoints.get(0).channel.addressOf("c")).isEqualTo("127.0.0.1:" + ports.get(2));
             assertThat(endpoints.get(0).top.getLog()).isInstanceOf(Slf4jLogImpl.class);
             stop();
         } finally {
-            root.detachAppender(warnings);
+            root.setLevel(level);
+            root.detachAppender(logged);
         }
 
-        assertThat(warnings.list)
-                .filteredOn(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
-                .isEmpty();
+        assertThat(logged.list).isEmpty();
         eventually()
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .filteredOn(thread ->

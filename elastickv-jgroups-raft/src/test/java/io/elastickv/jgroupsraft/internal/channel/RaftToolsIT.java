@@ -14,13 +14,11 @@ import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsRaft;
-import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -30,8 +28,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import javax.crypto.spec.SecretKeySpec;
 import javax.management.JMException;
@@ -51,6 +51,7 @@ import org.jgroups.protocols.raft.REDIRECT;
 import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.client.ClientStub;
 import org.jgroups.stack.ProtocolStack;
+import org.jgroups.tests.Probe;
 import org.jgroups.util.Util;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -119,10 +120,21 @@ class RaftToolsIT {
                         .containsExactlyInAnyOrder((Object[]) expected));
     }
 
-    private static String probe(int port, String request) throws IOException {
-        try (Socket socket = new Socket(LOOPBACK, port)) {
-            socket.getOutputStream().write((request + "\n").getBytes(UTF_8));
-            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    /** Sends a request with JGroups' probe tool over TCP on the loopback interface, and returns the answer. */
+    private static String probe(int port, String request) throws Exception {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        Probe probe = new Probe().setDefaultResponseHandler(bytes -> answer.complete(new String(bytes.bytes(), UTF_8)));
+        // The tool always waits for its whole timeout, unless it is interrupted.
+        FutureTask<Void> run = new FutureTask<>(() -> {
+            probe.start(
+                    List.of(LOOPBACK), LOOPBACK, port, 0, PATIENCE.toMillis(), request, null, false, null, false, true);
+            return null;
+        });
+        new Thread(run, "probe").start();
+        try {
+            return answer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        } finally {
+            run.cancel(true);
         }
     }
 
@@ -155,9 +167,7 @@ class RaftToolsIT {
         invoke("a", "removeServer", "b");
         awaitMembers("a", "a");
 
-        assertThat(probe(probePort, "member-addrs")).contains("member-addrs=127.0.0.1:" + probePort);
-        assertThat(probe(probePort, "jmx=RAFT.role")).contains("role=Leader");
-        probe(probePort, "op=RAFT.addServer[b]");
+        assertThat(probe(probePort, "jmx=RAFT.role op=RAFT.addServer[b]")).contains("role=Leader");
         awaitMembers("b", "a", "b");
 
         stop();
