@@ -122,7 +122,7 @@ final class Peer {
 
     /** Sends new entries, or else a message without entries if the node has to respond or to learn of a commit. */
     void send(long round) {
-        boolean mustRespond = node.now() >= heartbeatAt || (sentRound < round && (identity == null || isVoter()));
+        boolean mustRespond = node.now() >= heartbeatAt || (sentRound < round && isVoter());
         if (needsSnapshot()) {
             probing = true;
             inFlight.clear();

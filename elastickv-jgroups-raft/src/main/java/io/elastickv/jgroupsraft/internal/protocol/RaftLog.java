@@ -43,8 +43,8 @@ final class RaftLog {
         last = durable = disk.lastAppended();
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
-        if (base == 1 && read(1).internal()) {
-            // The real first entry, unlike the placeholder that a snapshot leaves, holds the founding members.
+        if (base == 1 && read(1).internal() && read(1).length() > 0) {
+            // The real first entry, unlike the placeholder that compaction leaves, holds the founding members.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());

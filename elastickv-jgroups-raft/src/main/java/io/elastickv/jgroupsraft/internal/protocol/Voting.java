@@ -7,6 +7,8 @@ import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;
+import org.jgroups.raft.util.Utils;
+import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,8 +222,18 @@ final class Voting {
         return heartbeats == 0 ? 0 : (long) ((heartbeats + random.nextDouble() / 2) * node.timing.heartbeatNanos());
     }
 
+    /** Returns how many nodes before {@code address} in the view may be members. Learners and clients do not count. */
     private int rank(Address address) {
-        int position = node.view().indexOf(address);
-        return position < 0 ? node.view().size() : position;
+        int rank = 0;
+        for (Address earlier : node.view()) {
+            if (earlier.equals(address)) {
+                break;
+            }
+            String name = earlier instanceof ExtendedUUID ? Utils.extractRaftId(earlier) : null;
+            if (name == null || node.log.members().seats().containsKey(name)) {
+                rank++;
+            }
+        }
+        return rank;
     }
 }

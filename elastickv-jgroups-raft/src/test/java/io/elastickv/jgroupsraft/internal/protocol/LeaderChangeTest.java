@@ -56,6 +56,17 @@ class LeaderChangeTest {
     }
 
     @Test
+    void learnersEarlyInTheViewDoNotDelayAnElection() {
+        group.start("learner");
+        group.start("b", group.stop("b"));
+        group.start("c", group.stop("c"));
+        group.write("x");
+        group.stop(group.awaitLeader().name);
+        group.settle();
+        assertThat(group.leaders()).hasSize(1);
+    }
+
+    @Test
     void aPauseOfAllNodesCausesNoElection() {
         group.pause(ofSeconds(30));
         group.write("x");

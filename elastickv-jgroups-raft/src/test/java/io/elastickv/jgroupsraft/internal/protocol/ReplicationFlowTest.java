@@ -45,6 +45,18 @@ class ReplicationFlowTest {
     }
 
     @Test
+    void aReadRoundSkipsNodesThatNeverRespond() {
+        Node client = group.start("client");
+        group.filter = (from, to, body) -> from == client;
+        group.write("x");
+        group.delivered.clear();
+        CompletableFuture<ReadIndex> read = a.raft.readIndex();
+        group.settle();
+        assertThat(read).isCompletedWithValue(new ReadIndex(2, 0));
+        assertThat(group.delivered).hasSize(4);
+    }
+
+    @Test
     void aLearnersReadDoesNotConfirmTheLeader() {
         Node learner = group.start("d");
         group.write("x");

@@ -21,7 +21,7 @@ import org.jgroups.protocols.raft.InMemoryLog;
 import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.stack.Protocol;
-import org.jgroups.util.UUID;
+import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.Util;
 
 /** Runs nodes on virtual time without threads. Every message is serialized, and passes a filter that a test sets. */
@@ -90,7 +90,7 @@ final class SteppedGroup {
     final class Node implements ReplicatedState {
         final String name;
         final Directory directory;
-        final Address address = new UUID(random.nextLong(), random.nextLong());
+        final Address address;
         final SafeRaft raft = new SafeRaft();
         final SafeElection election = new SafeElection();
         final List<String> applied;
@@ -102,6 +102,8 @@ final class SteppedGroup {
 
         private Node(String name, Directory directory) {
             this.name = name;
+            this.address = new ExtendedUUID(random.nextLong(), random.nextLong())
+                    .put(SafeRaft.raft_id_key, name.getBytes(UTF_8));
             this.directory = directory;
             this.applied = new ArrayList<>(directory.checkpoint);
             this.position = directory.point;
