@@ -85,7 +85,7 @@ class ClusterViewIT {
                 NodeInfo.State.UP,
                 attributes,
                 "rack-" + name,
-                member ? NodeInfo.Lifecycle.ACTIVE : NodeInfo.Lifecycle.STORAGELESS);
+                member ? NodeInfo.Lifecycle.ACTIVE : NodeInfo.Lifecycle.JOINING);
     }
 
     @Test

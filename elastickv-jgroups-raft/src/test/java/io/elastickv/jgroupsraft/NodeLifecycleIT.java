@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
@@ -17,9 +18,12 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +111,26 @@ class NodeLifecycleIT {
     }
 
     @Test
+    void aRollingRestartThatFollowsReadinessLosesNoDataEvenWithEmptyDirectories() {
+        try (NamedNodes nodes = new NamedNodes(directory, 3)) {
+            nodes.found("a", "b", "c");
+            for (String name : List.of("a", "b", "c")) {
+                ElastickvNode old = nodes.get(name);
+                old.store().increment(KEY, 1);
+                await().atMost(PATIENCE)
+                        .until(() -> old.cluster().readiness(name, PATIENCE).mayStop());
+                nodes.stop(name);
+                ElastickvNode empty = nodes.start(
+                        nodes.builder(name, "a", "b", "c").dataDirectory(directory.resolve("empty-" + name)));
+                await().atMost(PATIENCE)
+                        .until(() -> empty.cluster().readiness(name, PATIENCE).isReady());
+                assertThat(((JGroupsRaftNode) empty).raft().status().voter()).isTrue();
+            }
+            assertThat(nodes.get("a").store().increment(KEY, 1)).isEqualTo(4);
+        }
+    }
+
+    @Test
     void aNodeWithTheDirectoryOfAnotherClusterIsKeptOut() {
         try (NamedNodes nodes = new NamedNodes(directory, 2)) {
             nodes.found("a", "b");
@@ -146,6 +170,30 @@ class NodeLifecycleIT {
             // The closed node can have seen the next term only if the election began while the node was still running.
             assertThat(leader.raft().status().term()).isGreaterThan(term);
             assertThat(nodes.get("b").store().get(KEY)).isPresent();
+        }
+    }
+
+    @Test
+    void closingAllNodesAtOnceCompletesEveryPendingCall() {
+        try (NamedNodes nodes = new NamedNodes(directory, 3)) {
+            nodes.found("a", "b", "c");
+            List<CompletableFuture<?>> calls = new ArrayList<>();
+            List<String> names = List.of("a", "b", "c");
+            for (int i = 0; i < 6000; i++) {
+                AsyncKeyValueStore store = nodes.get(names.get(i % 3)).store().async();
+                calls.add(i % 2 == 0 ? store.increment(KEY, 1) : store.get(KEY));
+            }
+            names.stream()
+                    .map(name -> CompletableFuture.runAsync(() -> nodes.stop(name), task -> new Thread(task).start()))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
+
+            long acknowledged = IntStream.range(0, calls.size())
+                    .filter(i -> i % 2 == 0 && !calls.get(i).isCompletedExceptionally())
+                    .count();
+            nodes.found("a", "b", "c");
+            assertThat(nodes.get("a").store().increment(KEY, 0)).isBetween(acknowledged, 3000L);
         }
     }
 

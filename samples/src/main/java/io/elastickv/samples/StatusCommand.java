@@ -113,7 +113,9 @@ final class StatusCommand implements Callable<Integer> {
             table.row(
                     node.name().equals(cluster.localNode()) ? node.name() + " (this client)" : node.name(),
                     node.address(),
-                    node.member() ? "member" : "storageless",
+                    node.member()
+                            ? "member"
+                            : node.lifecycle() == NodeInfo.Lifecycle.JOINING ? "learner" : "storageless",
                     Figures.word(node.state()),
                     node.zone().isEmpty() ? "-" : node.zone(),
                     node.member() ? Figures.word(node.lifecycle()) : "-",

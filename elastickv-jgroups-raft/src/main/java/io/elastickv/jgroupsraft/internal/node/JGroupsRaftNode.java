@@ -162,6 +162,7 @@ public final class JGroupsRaftNode extends AbstractNode {
         });
         if (storage == null) {
             roster.onChange(() -> loop.executeUnlessEnded(remote::update));
+            RemoteGroup.registerHeaders();
             channel.connect();
         } else {
             storage.connect(channel, settings.members(), new FoundingRule(config, settings, roster), this::failSoon);

@@ -122,7 +122,7 @@ final class LeaderRequests {
         if (change.add() && roster.isStorageless(node)) {
             return Answer.refused("node " + node + " is storage-less and cannot have a replica");
         }
-        abandonHopelessAddition();
+        withdrawAdditionFor(change);
         if (!changing.isDone()) {
             return Answer.later(
                     change.equals(started) && change.add()
@@ -148,9 +148,12 @@ final class LeaderRequests {
         return Answer.later("the change has started");
     }
 
-    /** Prevents a node that stopped while it was being added from blocking all other changes. */
-    private void abandonHopelessAddition() {
-        if (started != null && started.add() && !isActive(started.node())) {
+    /**
+     * Prevents the addition of a node that has stopped from blocking other changes, and the addition of a slow node
+     * from blocking a removal. A caller that still waits for the addition repeats its request.
+     */
+    private void withdrawAdditionFor(Change next) {
+        if (started != null && started.add() && (!next.add() || !isActive(started.node()))) {
             changing.cancel(false);
         }
     }

@@ -4,6 +4,9 @@ import io.elastickv.embedded.internal.raft.GroupListener;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.jgroupsraft.internal.protocol.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
+import io.elastickv.jgroupsraft.internal.protocol.SafeElection;
+import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
+import java.lang.invoke.MethodHandles;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,6 +25,16 @@ final class RemoteGroup {
     RemoteGroup(Roster roster, GroupListener listener) {
         this.roster = roster;
         this.listener = listener;
+    }
+
+    /** Lets JGroups parse the Raft messages that the leader sends to every node in the view. The node ignores them. */
+    static void registerHeaders() {
+        try {
+            MethodHandles.lookup().ensureInitialized(SafeRaft.class);
+            MethodHandles.lookup().ensureInitialized(SafeElection.class);
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("the Raft protocols are not accessible", e);
+        }
     }
 
     /** Returns what this node knows about the group. Thread-safe. */

@@ -246,6 +246,7 @@ final class Roster {
 
     private NodeInfo describe(String name, boolean member) {
         PeerStatus status = name.equals(self) ? own() : status(name);
+        boolean learner = status != null && !status.storageless();
         return new NodeInfo(
                 name,
                 address(name),
@@ -253,7 +254,9 @@ final class Roster {
                 status == null ? NodeInfo.State.DOWN : NodeInfo.State.UP,
                 status == null ? Map.of() : status.attributes(),
                 status == null ? "" : status.zone(),
-                member ? NodeInfo.Lifecycle.ACTIVE : NodeInfo.Lifecycle.STORAGELESS);
+                member
+                        ? NodeInfo.Lifecycle.ACTIVE
+                        : learner ? NodeInfo.Lifecycle.JOINING : NodeInfo.Lifecycle.STORAGELESS);
     }
 
     /** Returns the highest cluster version that each connected node supports. */
