@@ -92,8 +92,9 @@ final class Voting {
         if (poll.preVote() > 0) {
             if (node.leader() == null && node.now() >= electionEndsAt) {
                 node.send(message.from(), ownVote(poll.preVote()));
-                if (preVotes != null && rank(message.from()) < rank(node.address())) {
-                    // Two coordinators that start the same term would split the votes.
+                if (preVotes != null && message.from().compareTo(node.address()) < 0) {
+                    // Two coordinators that start the same term would split the votes. Comparing the addresses
+                    // lets exactly one of them give way, even if their views differ.
                     problem = preVotes.problem();
                     preVotes = null;
                 }
@@ -218,15 +219,15 @@ final class Voting {
     }
 
     private long delay(int extraHeartbeats) {
-        int heartbeats = extraHeartbeats + Math.min(rank(node.address()), MAX_RANK);
+        int heartbeats = extraHeartbeats + Math.min(rank(), MAX_RANK);
         return heartbeats == 0 ? 0 : (long) ((heartbeats + random.nextDouble() / 2) * node.timing.heartbeatNanos());
     }
 
-    /** Returns how many nodes before {@code address} in the view may be members. Learners and clients do not count. */
-    private int rank(Address address) {
+    /** Returns how many nodes before this node in the view may be members. Learners and clients do not count. */
+    private int rank() {
         int rank = 0;
         for (Address earlier : node.view()) {
-            if (earlier.equals(address)) {
+            if (earlier.equals(node.address())) {
                 break;
             }
             String name = earlier instanceof ExtendedUUID ? Utils.extractRaftId(earlier) : null;
