@@ -428,7 +428,7 @@ class CheckpointIT {
             }
             assertThatThrownBy(() -> cluster.restart(0))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("shard 0")
+                    .hasMessageContaining(TestEngine.isBuiltIn() ? "shard 0" : "n0")
                     .hasMessageContaining("checkpoints/0/")
                     .hasMessageContaining(".bucket, offset")
                     .hasMessageContaining("Restore");

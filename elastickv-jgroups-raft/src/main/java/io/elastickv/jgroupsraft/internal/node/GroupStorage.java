@@ -112,6 +112,7 @@ final class GroupStorage implements AutoCloseable {
         shard.start(raft);
         channel.connect(new SafeElection(), raft);
         founding.connected();
+        shard.awaitReplay();
     }
 
     /**

@@ -60,6 +60,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
     private final ShardStateMachine machine;
     private final GroupLog log;
     private final GroupListener listener;
+    private final Recovery recovery;
     private final Answers answers = new Answers(GROUP_ID);
     private final GroupClock clock = new GroupClock();
     private final ProposalFreeze freeze = new ProposalFreeze();
@@ -85,20 +86,22 @@ public final class JGroupsReplica implements CheckpointedReplica {
     private boolean stopped;
 
     /**
-     * Creates a replica whose state machine contains the log up to {@code start}.
+     * Creates a replica whose state machine contains the checkpoint that {@code recovery} has loaded.
      *
      * @param scheduleCheckpoint asks the node to write a checkpoint soon
      */
     JGroupsReplica(
             ReplicaContext context,
             ShardStateMachine machine,
-            SnapshotPoint start,
+            Recovery recovery,
             ShardCheckpoints files,
             Runnable scheduleCheckpoint) {
         this.loop = context.loop();
         this.machine = machine;
         this.log = context.log().group(GROUP_ID);
         this.listener = context.listener();
+        this.recovery = recovery;
+        SnapshotPoint start = recovery.start();
         this.applier = new Applier(machine, proposals, start, machine.appliedIndex());
         this.snapshots = new LogSnapshots(files, machine, applier);
         List<Snapshot> usable = snapshots.stored().stream()
@@ -107,7 +110,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
         this.checkpoints = new GroupCheckpoints(GROUP_ID, loop, snapshots, answers, usable, 0, this::scheduleStep);
         this.checkpointRequests = new ReplicaCheckpoints(checkpoints, snapshots, applier, scheduleCheckpoint);
         this.published = new PublishedStatus(applier, checkpoints, log, listener);
-        this.events = new ProtocolEvents(this, start, applier, proposals, checkpointRequests);
+        this.events = new ProtocolEvents(this, recovery, applier, proposals, checkpointRequests);
     }
 
     /** Returns the object through which the protocol drives this replica. Thread-safe. */
@@ -346,6 +349,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
         if (!stopped) {
             published.update(raftStatus, protocol == null ? 0 : protocol.commitIndex());
         }
+        recovery.applied(applier.index());
         reads.serve(applier.index());
         // A leader's state is complete once the leader has applied an entry of its own term and all its batches.
         if (applier.term() == raftStatus.term() && !proposals.hasSubmitted()) {
@@ -405,6 +409,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
         stopped = true;
         loop.removeTicker(ticker);
         applier.clear();
+        recovery.abandonReplay();
         freeze.breakUp("the replica has stopped");
         proposals.failAll();
         reads.failAll();

@@ -3,7 +3,6 @@ package io.elastickv.jgroupsraft.internal.replica;
 import static io.elastickv.jgroupsraft.internal.replica.JGroupsReplica.GROUP_ID;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -18,18 +17,12 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.jgroupsraft.internal.protocol.ReplicatedState;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
-import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntPredicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The node's only shard, which owns all slots. It consists of the state machine, the replica, and the components that
@@ -40,9 +33,8 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     /** The ownership epoch of the shard, which never changes because slots never move. */
     public static final long EPOCH = 1;
 
-    private static final Logger LOG = LoggerFactory.getLogger(JGroupsShard.class);
-
     private final NodeThreads threads;
+    private final Recovery recovery;
     private final CheckpointMetrics figures = new CheckpointMetrics();
     private final ShardCheckpoints checkpoints;
     private final Checkpointer checkpointer;
@@ -51,10 +43,11 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     private final ShardEndpoint endpoint;
 
     private JGroupsShard(
-            ReplicaContext context, ShardStateMachine machine, CheckpointDirectory directory, SnapshotPoint start) {
+            ReplicaContext context, ShardStateMachine machine, CheckpointDirectory directory, Recovery recovery) {
         NodeConfig.Storage storage = context.config().storage();
         DutyCycle pace = DutyCycle.steady();
         this.threads = context.threads();
+        this.recovery = recovery;
         this.checkpoints = new ShardCheckpoints(
                 GROUP_ID,
                 machine,
@@ -81,7 +74,8 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
                 System::nanoTime,
                 storage.snapshotBytesPerSecond(),
                 figures);
-        this.replica = new JGroupsReplica(context, machine, start, checkpoints, () -> checkpointer.request(GROUP_ID));
+        this.replica =
+                new JGroupsReplica(context, machine, recovery, checkpoints, () -> checkpointer.request(GROUP_ID));
         this.endpoint = new ShardEndpoint(replica, machine, threads.readers());
         server.register(context.rpc()::register);
     }
@@ -102,8 +96,8 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
         boolean recovered = false;
         try {
             CheckpointDirectory directory = CheckpointDirectory.open(context.files(), context.checkpoints(), GROUP_ID);
-            long firstIndex = context.log().group(GROUP_ID).firstIndex();
-            JGroupsShard shard = new JGroupsShard(context, machine, directory, load(directory, firstIndex, machine));
+            Recovery recovery = Recovery.load(directory, context.log().group(GROUP_ID), machine);
+            JGroupsShard shard = new JGroupsShard(context, machine, directory, recovery);
             recovered = true;
             return shard;
         } catch (IOException e) {
@@ -116,38 +110,6 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
         }
     }
 
-    /** Loads the newest readable checkpoint from which the log continues without a gap, and returns its position. */
-    private static SnapshotPoint load(CheckpointDirectory directory, long firstIndex, ShardStateMachine machine) {
-        List<String> problems = new ArrayList<>(directory.damaged());
-        for (CheckpointManifest manifest : directory.manifests()) {
-            SnapshotPoint point = CheckpointPosition.of(manifest);
-            if (point.index() < firstIndex - 1) {
-                problems.add("the checkpoint as of entry " + point.index() + " is older than the log");
-                continue;
-            }
-            try {
-                machine.install(machine.load(directory, manifest), Runnable::run);
-                return point;
-            } catch (IOException | RuntimeException e) {
-                Optional<String> advice = FileErrors.advice(e);
-                if (advice.isPresent()) {
-                    // The checkpoint is not damaged, so the replica must not continue as if it had lost its state.
-                    throw new IllegalStateException(
-                            "a checkpoint cannot be read: " + e.getMessage() + ". " + advice.get() + ".", e);
-                }
-                LOG.warn("the checkpoint as of entry {} cannot be used: {}", point.index(), e.getMessage());
-                problems.add(String.valueOf(e.getMessage()));
-            }
-        }
-        if (firstIndex > 1) {
-            LOG.warn(
-                    "the log begins at entry {}, and the earlier data must be fetched from another member: {}",
-                    firstIndex,
-                    problems.isEmpty() ? "there is no checkpoint" : String.join("; ", problems));
-        }
-        return SnapshotPoint.NONE;
-    }
-
     /**
      * Connects the replica to its protocol and schedules the checkpoints. Must be called before the protocol starts.
      * The caller attaches {@link #state()} to the protocol, and starts the node's periodic tasks.
@@ -155,6 +117,15 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     public void start(SafeRaft raft) {
         replica.start(raft);
         threads.every(NodeCheckpoints.POLL_MILLIS, this::poll);
+    }
+
+    /**
+     * Blocks until the replica has applied the entries that its log records as committed, so that local reads do not
+     * miss them. Returns earlier if the replica stops or needs a snapshot. The protocol and the event loop must be
+     * running.
+     */
+    public void awaitReplay() {
+        recovery.awaitReplay();
     }
 
     private void poll() {

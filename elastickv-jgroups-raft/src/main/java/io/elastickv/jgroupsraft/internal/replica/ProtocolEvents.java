@@ -13,19 +13,19 @@ import java.util.concurrent.RejectedExecutionException;
 final class ProtocolEvents implements ReplicatedState {
 
     private final JGroupsReplica replica;
-    private final SnapshotPoint start;
+    private final Recovery recovery;
     private final Applier applier;
     private final Proposals proposals;
     private final ReplicaCheckpoints checkpoints;
 
     ProtocolEvents(
             JGroupsReplica replica,
-            SnapshotPoint start,
+            Recovery recovery,
             Applier applier,
             Proposals proposals,
             ReplicaCheckpoints checkpoints) {
         this.replica = replica;
-        this.start = start;
+        this.recovery = recovery;
         this.applier = applier;
         this.proposals = proposals;
         this.checkpoints = checkpoints;
@@ -33,7 +33,12 @@ final class ProtocolEvents implements ReplicatedState {
 
     @Override
     public SnapshotPoint startingPoint() {
-        return start;
+        return recovery.start();
+    }
+
+    @Override
+    public String recoveryProblems() {
+        return recovery.problems();
     }
 
     @Override
@@ -70,6 +75,7 @@ final class ProtocolEvents implements ReplicatedState {
 
     @Override
     public CompletableFuture<SnapshotPoint> installSnapshot(String source, long minIndex) {
+        recovery.abandonReplay();
         CompletableFuture<SnapshotPoint> installed = new CompletableFuture<>();
         request(installed, () -> checkpoints.fetch(source, minIndex, installed));
         return installed;

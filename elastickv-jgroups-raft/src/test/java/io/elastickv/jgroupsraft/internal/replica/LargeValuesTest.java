@@ -17,8 +17,10 @@ class LargeValuesTest {
 
     @Test
     void theLargestValueAndTheLargestCommandReachAllMembers() {
-        try (LocalCluster cluster =
-                JGroupsTestEngine.cluster().requestTimeout(PATIENCE).startAndAwaitReady()) {
+        try (LocalCluster cluster = JGroupsTestEngine.cluster()
+                .electionTimeout(Duration.ofSeconds(3))
+                .requestTimeout(PATIENCE)
+                .startAndAwaitReady()) {
             byte[] bytes = new byte[16 << 20];
             new Random(16).nextBytes(bytes);
             Bytes value = Bytes.copyOf(bytes);

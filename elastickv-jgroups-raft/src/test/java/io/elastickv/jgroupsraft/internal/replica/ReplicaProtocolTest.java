@@ -125,8 +125,13 @@ class ReplicaProtocolTest {
 
         assertThat(cluster.node(follower).metrics().checkpointsWritten()).isPositive();
         await().until(() -> raft(follower).firstIndex() >= applied);
+        Bytes onlyInLog = Bytes.utf8("after-snapshot");
+        cluster.store(follower).put(onlyInLog, VALUE);
+        cluster.store(follower).get(onlyInLog);
         cluster.stop(follower);
         ElastickvNode restarted = cluster.restart(follower);
+        assertThat(shard(follower).replica().status().appliedIndex()).isGreaterThan(applied);
+        assertThat(restarted.store().get(onlyInLog, ReadConsistency.local())).isPresent();
         assertThat(restarted.store().get(key, ReadConsistency.local()))
                 .hasValueSatisfying(found -> assertThat(found.version()).isEqualTo(version));
         assertThat(restarted.metrics().snapshotsInstalled()).isZero();
