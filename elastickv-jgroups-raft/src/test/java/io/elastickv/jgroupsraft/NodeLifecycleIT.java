@@ -198,6 +198,21 @@ class NodeLifecycleIT {
     }
 
     @Test
+    void aListenerOnADirectExecutorDoesNotBlockTheNetwork() {
+        try (NamedNodes nodes = new NamedNodes(directory, 2)) {
+            ElastickvNode a = nodes.start(nodes.builder("a", "a", "b").callbackExecutor(Runnable::run));
+            CompletableFuture<Long> written = new CompletableFuture<>();
+            a.cluster().subscribe(event -> {
+                if (event instanceof ClusterEvent.NodeReachable) {
+                    written.complete(a.store().put(KEY, VALUE));
+                }
+            });
+            nodes.start("b", "a", "b");
+            assertThat(written).succeedsWithin(PATIENCE.dividedBy(2));
+        }
+    }
+
+    @Test
     void aFailedNodeSaysWhyAndTheOthersContinue() {
         try (NamedNodes nodes = new NamedNodes(directory, 3)) {
             nodes.found("a", "b", "c");
