@@ -91,12 +91,6 @@
                         </goals>
                         <configuration>
                             <outputFile>${project.build.directory}/elastickv-client.jar</outputFile>
-                            <artifactSet>
-                                <excludes>
-                                    <exclude>io.elastickv:elastickv-jgroups-raft</exclude>
-                                    <exclude>org.jgroups:*</exclude>
-                                </excludes>
-                            </artifactSet>
                             <transformers>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
