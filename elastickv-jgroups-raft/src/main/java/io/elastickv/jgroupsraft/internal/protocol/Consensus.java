@@ -250,6 +250,15 @@ final class Consensus {
         return true;
     }
 
+    /** Postpones the timeouts for a node. A sign of life confirms neither entries nor reads. */
+    void signOfLife(Address from) {
+        if (leadership != null) {
+            leadership.signOfLife(from);
+        } else if (from.equals(leader)) {
+            following.signOfLife();
+        }
+    }
+
     void viewChanged(List<Address> members) {
         if (members.equals(view)) {
             return;

@@ -84,6 +84,10 @@ final class Following {
         }
     }
 
+    void signOfLife() {
+        heardAt = node.now();
+    }
+
     /** Gives up on a silent leader, even if the leader is still in the JGroups view. */
     void checkLeader() {
         if (node.leadership() == null && node.now() - heardAt > node.timing.electionNanos()) {

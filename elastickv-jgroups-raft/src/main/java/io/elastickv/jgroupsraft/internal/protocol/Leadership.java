@@ -69,6 +69,13 @@ final class Leadership {
         addPeers(true);
     }
 
+    void signOfLife(Address from) {
+        Peer peer = peers.get(from);
+        if (peer != null) {
+            peer.signOfLife();
+        }
+    }
+
     void onResponse(Received message) {
         Peer peer = peers.get(message.from());
         if (peer == null) {

@@ -86,6 +86,10 @@ final class Peer {
         return probing ? next - 1 : match;
     }
 
+    void signOfLife() {
+        heardAt = node.now();
+    }
+
     void heartbeatNow() {
         heartbeatAt = 0;
     }

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jgroups.Address;
+import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.annotations.MBean;
@@ -300,6 +301,19 @@ public final class SafeRaft extends GuardedRaft {
     public void handleView(View newView) {
         view = newView;
         submit(consensus -> consensus.viewChanged(newView.getMembers()), () -> {});
+    }
+
+    /**
+     * Consumes the user-defined event with which the channel reports that a large Raft message to or from an address is
+     * making progress. Heartbeats wait behind such a message, so the event counts as a sign of life.
+     */
+    @Override
+    public @Nullable Object up(Event event) {
+        if (event.getType() == Event.USER_DEFINED && event.<Object>getArg() instanceof Address peer) {
+            submit(consensus -> consensus.signOfLife(peer), () -> {});
+            return null;
+        }
+        return super.up(event);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.TakeOver;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jgroups.Event;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the group finds and keeps a leader when the JGroups view does not reveal a fault. */
@@ -64,6 +65,24 @@ class LeaderChangeTest {
         group.stop(group.awaitLeader().name);
         group.settle();
         assertThat(group.leaders()).hasSize(1);
+    }
+
+    @Test
+    void theProgressOfALargeMessageKeepsTheLeaderButConfirmsNothing() {
+        group.filter = (from, to, body) -> true;
+        a.propose("x");
+        CompletableFuture<ReadIndex> read = a.raft.readIndex();
+        for (int i = 0; i < 10; i++) {
+            for (Node follower : List.of(b, c)) {
+                a.raft.up(new Event(Event.USER_DEFINED, follower.address));
+                follower.raft.up(new Event(Event.USER_DEFINED, a.address));
+            }
+            group.runFor(ofSeconds(1).dividedBy(2));
+        }
+        assertThat(group.nodes)
+                .allSatisfy(node -> assertThat(node.raft.status().leader()).isEqualTo("a"));
+        assertThat(a.outcomes).isEmpty();
+        assertThat(read).isNotDone();
     }
 
     @Test
