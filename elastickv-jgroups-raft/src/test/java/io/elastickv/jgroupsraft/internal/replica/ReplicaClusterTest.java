@@ -155,6 +155,25 @@ class ReplicaClusterTest {
     }
 
     @Test
+    void aDeposedLeaderWithPendingWritesCatchesUpBySnapshot() {
+        ElastickvNode deposed = cluster.node(leader);
+        long installed = deposed.metrics().snapshotsInstalled();
+        try (Incrementers onLeader = new Incrementers(deposed.store(), "deposed");
+                Incrementers onFollower = new Incrementers(cluster.store(follower), "majority")) {
+            onLeader.awaitMore(50);
+            cluster.isolate(leader);
+            onFollower.awaitMore(50);
+            awaitCompaction(List.of(cluster.node(follower), cluster.node((leader + 2) % 3)));
+
+            cluster.heal();
+
+            await().until(() -> deposed.metrics().snapshotsInstalled() > installed);
+            onLeader.awaitMore(50);
+        }
+        assertSameContents(deposed, cluster.node(follower));
+    }
+
+    @Test
     void backupsAndCheckpointsTakeTurnsUnderLoad(@TempDir Path directory) {
         try (Incrementers load = new Incrementers(cluster.store(leader), "backup")) {
             long checkpoints = cluster.node(leader).metrics().checkpointsWritten();
