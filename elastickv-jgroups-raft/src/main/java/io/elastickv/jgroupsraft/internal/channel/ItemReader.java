@@ -77,6 +77,11 @@ final class ItemReader {
         return whole.flip();
     }
 
+    /** Returns how many bytes of an incomplete item have arrived. */
+    synchronized int partialItemBytes() {
+        return piecesBytes;
+    }
+
     synchronized void discardPartialItem() {
         pieces.clear();
         piecesBytes = 0;

@@ -59,6 +59,12 @@ final class PeerLink {
     /** The number of body bytes sent. Only the link's thread uses this field. */
     private long sentBytes;
 
+    /** The value of {@link #sentBytes} when the current item started. Only the link's thread uses this field. */
+    private long itemStartBytes;
+
+    /** The offset after the last bytes of a large item that were sent. */
+    private volatile long largeItemSentBytes;
+
     private volatile long acknowledgedBytes;
     private volatile Frame.Position lastAcknowledgement = Frame.Position.NONE;
     private volatile boolean answerDue;
@@ -101,11 +107,18 @@ final class PeerLink {
         }
     }
 
-    /** Updates the flow control after {@link #reader} has read a frame. */
-    synchronized void received(Frame frame) {
+    /**
+     * Updates the flow control after {@link #reader} has read a frame.
+     *
+     * @return whether a large item has made notable progress, in either direction
+     */
+    synchronized boolean received(Frame frame) {
         boolean wake = false;
+        boolean progress = false;
+        int bodyBytes = frame.body().limit();
         Frame.Position acknowledged = frame.acknowledged();
         if (acknowledged.stream() == stream && acknowledged.offset() > acknowledgedBytes) {
+            progress = acknowledgedBytes < largeItemSentBytes;
             acknowledgedBytes = acknowledged.offset();
             wake = waitingForWindow;
         }
@@ -119,6 +132,8 @@ final class PeerLink {
         if (wake) {
             LockSupport.unpark(thread);
         }
+        int arrived = reader.partialItemBytes();
+        return progress || arrived / ACKNOWLEDGE_BYTES > (arrived - bodyBytes) / ACKNOWLEDGE_BYTES;
     }
 
     private void run() {
@@ -127,6 +142,7 @@ final class PeerLink {
             try {
                 boolean last = leaving;
                 for (Item item = queue.poll(); item != null; item = queue.poll()) {
+                    itemStartBytes = sentBytes;
                     writer.add(item);
                 }
                 writer.flush();
@@ -152,6 +168,9 @@ final class PeerLink {
         }
         if (closed) {
             throw new IOException("the link is closed");
+        }
+        if (sentBytes - itemStartBytes >= ACKNOWLEDGE_BYTES) {
+            largeItemSentBytes = sentBytes + body.remaining();
         }
         send(Frame.Kind.DATA, body);
     }

@@ -43,6 +43,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Addresses are {@link ExtendedUUID}s with a raft ID, whatever addresses the channel uses. A node has a new
  *       address after each start, even on the same channel.
  *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
+ *   <li>Heartbeats may wait behind a large message. While such a message makes progress, both ends receive
+ *       {@link Event#USER_DEFINED} events with the other end's address as a sign of life.
  * </ul>
  *
  * <p>Raft messages and RPCs travel in the same {@link Frame}s, which are reliable unicasts of the channel.
@@ -337,8 +339,11 @@ public final class StoreLinks extends Protocol {
             return; // The frame was meant for an earlier node on this channel.
         }
         List<ByteBuffer> items = forThisNode ? link.reader.read(frame.start(), frame.body()) : List.of();
-        link.received(frame);
+        boolean progress = link.received(frame);
         if (peers.accepts(link)) {
+            if (progress) {
+                up_prot.up(new Event(Event.USER_DEFINED, link.raftAddress));
+            }
             for (ByteBuffer item : items) {
                 deliver(link, Item.decode(item));
             }

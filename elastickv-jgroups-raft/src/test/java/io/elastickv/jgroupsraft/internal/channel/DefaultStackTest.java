@@ -24,12 +24,15 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
+import org.jgroups.BytesMessage;
 import org.jgroups.logging.Slf4jLogImpl;
 import org.jgroups.stack.IpAddress;
 import org.junit.jupiter.api.AfterEach;
@@ -218,6 +221,21 @@ class DefaultStackTest {
         assertThat(a.channel.addressOf("client"))
                 .isEqualTo(client.channel.addressOf("client"))
                 .doesNotEndWith(":0");
+    }
+
+    @Test
+    void onlyALargeMessageGivesBothEndsSignsOfLife() {
+        Endpoint a = start("a", 0);
+        Endpoint b = start("b", 1);
+        awaitTogether(a, b);
+        IntStream.range(0, 10).forEach(round -> a.echo("b", new byte[100_000]));
+        assertThat(List.of(a.top.signsOfLife, b.top.signsOfLife)).allMatch(Collection::isEmpty);
+
+        a.top.down(new BytesMessage(b.top.getAddress(), new byte[8 << 20]));
+
+        eventually().until(() -> !b.top.messages.isEmpty());
+        assertThat(b.top.signsOfLife).hasSizeBetween(30, 32).containsOnly(a.top.getAddress());
+        assertThat(a.top.signsOfLife).containsOnly(b.top.getAddress());
     }
 
     @Test

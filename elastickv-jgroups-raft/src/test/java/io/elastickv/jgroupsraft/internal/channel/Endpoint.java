@@ -39,6 +39,7 @@ final class Endpoint implements AutoCloseable {
     /** Records what the Raft protocols would receive. */
     static final class Recorder extends Protocol {
         final Queue<Message> messages = new ConcurrentLinkedQueue<>();
+        final Queue<Object> signsOfLife = new ConcurrentLinkedQueue<>();
         volatile View view;
 
         @Override
@@ -50,6 +51,8 @@ final class Endpoint implements AutoCloseable {
         public Object up(Event event) {
             if (event.getType() == Event.VIEW_CHANGE) {
                 view = event.getArg();
+            } else if (event.getType() == Event.USER_DEFINED) {
+                signsOfLife.add(event.getArg());
             }
             return up_prot.up(event);
         }
