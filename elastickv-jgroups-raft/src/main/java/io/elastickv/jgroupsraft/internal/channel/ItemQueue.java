@@ -53,7 +53,15 @@ final class ItemQueue {
     /** Removes and returns the next item, or returns null if the queue is empty. */
     synchronized @Nullable Item poll() {
         raftsTurn = rpc.entries.isEmpty() || (!raftsTurn && !raft.entries.isEmpty());
-        Lane lane = raftsTurn ? raft : rpc;
+        return poll(raftsTurn ? raft : rpc);
+    }
+
+    /** Removes and returns the next Raft message, or returns null if there is none. */
+    synchronized @Nullable Item pollRaft() {
+        return poll(raft);
+    }
+
+    private static @Nullable Item poll(Lane lane) {
         Entry next = lane.entries.poll();
         if (next == null) {
             return null;

@@ -11,8 +11,8 @@ import java.util.List;
  */
 final class ItemReader {
     private final int maxItemBytes;
-    private final List<ByteBuffer> pieces = new ArrayList<>();
-    private int piecesBytes;
+    private final PartialItem raft = new PartialItem();
+    private final PartialItem rpc = new PartialItem();
     private volatile Frame.Position position = Frame.Position.NONE;
 
     ItemReader(int maxItemBytes) {
@@ -35,7 +35,7 @@ final class ItemReader {
             return List.of();
         }
         if (!start.equals(position)) {
-            discardPartialItem();
+            discardPartialItems();
         }
         position = new Frame.Position(start.stream(), start.offset() + body.remaining());
         List<ByteBuffer> items = new ArrayList<>();
@@ -44,7 +44,7 @@ final class ItemReader {
                 readPiece(body, items);
             }
         } catch (RuntimeException | Error e) {
-            discardPartialItem();
+            discardPartialItems();
             throw e;
         }
         return items;
@@ -57,33 +57,47 @@ final class ItemReader {
         Frame.require(length > 0 && length <= body.remaining(), "has a piece of an invalid length");
         ByteBuffer piece = body.slice(body.position(), length);
         body.position(body.position() + length);
+        PartialItem item = (flags & ItemWriter.RAFT) != 0 ? raft : rpc;
         if ((flags & ItemWriter.FIRST) != 0) {
-            discardPartialItem();
-        } else if (pieces.isEmpty()) {
+            item.clear();
+        } else if (item.pieces.isEmpty()) {
             return; // The start of this item was lost.
         }
-        Frame.require(length <= maxItemBytes - piecesBytes, "has an item that exceeds the size limit");
-        pieces.add(piece);
-        piecesBytes += length;
+        Frame.require(length <= maxItemBytes - item.bytes, "has an item that exceeds the size limit");
+        item.pieces.add(piece);
+        item.bytes += length;
         if ((flags & ItemWriter.LAST) != 0) {
-            items.add(pieces.size() == 1 ? piece : joinPieces());
-            discardPartialItem();
+            items.add(item.join());
+            item.clear();
         }
     }
 
-    private ByteBuffer joinPieces() {
-        ByteBuffer whole = ByteBuffer.allocate(piecesBytes);
-        pieces.forEach(whole::put);
-        return whole.flip();
+    /** Returns how many bytes of an incomplete Raft message have arrived. */
+    synchronized int partialRaftBytes() {
+        return raft.bytes;
     }
 
-    /** Returns how many bytes of an incomplete item have arrived. */
-    synchronized int partialItemBytes() {
-        return piecesBytes;
+    synchronized void discardPartialItems() {
+        raft.clear();
+        rpc.clear();
     }
 
-    synchronized void discardPartialItem() {
-        pieces.clear();
-        piecesBytes = 0;
+    private static final class PartialItem {
+        final List<ByteBuffer> pieces = new ArrayList<>();
+        int bytes;
+
+        ByteBuffer join() {
+            if (pieces.size() == 1) {
+                return pieces.get(0);
+            }
+            ByteBuffer whole = ByteBuffer.allocate(bytes);
+            pieces.forEach(whole::put);
+            return whole.flip();
+        }
+
+        void clear() {
+            pieces.clear();
+            bytes = 0;
+        }
     }
 }

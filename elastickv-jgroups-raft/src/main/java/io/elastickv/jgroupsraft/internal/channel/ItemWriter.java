@@ -4,15 +4,19 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Packs items into the bodies of frames. A body is a sequence of pieces, each with a flags byte and a two-byte length.
  * An item that does not fit continues with the first piece of the next body, so a large item is never copied as a
- * whole. Not thread-safe.
+ * whole. Raft messages are inserted between the pieces of a large RPC, so that they do not wait for it. Not
+ * thread-safe.
  */
 final class ItemWriter extends OutputStream {
     static final int FIRST = 1;
     static final int LAST = 2;
+    static final int RAFT = 4;
     static final int PIECE_HEADER_BYTES = 3;
 
     /** Sends the bodies. */
@@ -22,29 +26,45 @@ final class ItemWriter extends OutputStream {
     }
 
     private final ByteBuffer body = ByteBuffer.allocate(Frame.MAX_BODY_BYTES);
-    private final DataOutputStream data = new DataOutputStream(this);
+    private final DataOutputStream rpcData = new DataOutputStream(this);
+    private final DataOutputStream raftData = new DataOutputStream(this);
     private final Sink sink;
+    private final Supplier<@Nullable Item> waitingRaftItems;
     private int pieceStart;
     private int pieceFlags;
+    private long raftItemBytes;
 
-    ItemWriter(Sink sink) {
+    /** How many bytes of Raft messages may still be inserted before the next piece of an RPC. */
+    private long raftCreditBytes;
+
+    /**
+     * Creates a writer.
+     *
+     * @param waitingRaftItems removes and returns the next Raft message, or returns null if none is waiting
+     */
+    ItemWriter(Sink sink, Supplier<@Nullable Item> waitingRaftItems) {
         this.sink = sink;
+        this.waitingRaftItems = waitingRaftItems;
+    }
+
+    /** Returns how many bytes of a Raft message that is still being written have been packed. */
+    long partialRaftBytes() {
+        return raftItemBytes;
     }
 
     /** Appends an item, and sends each body that becomes full. */
     void add(Item item) throws IOException {
-        if (body.remaining() <= PIECE_HEADER_BYTES) {
-            flush();
-        }
-        startPiece(FIRST);
+        startPiece(item instanceof Item.Raft ? FIRST | RAFT : FIRST);
         try {
-            item.writeTo(data);
+            item.writeTo(item instanceof Item.Raft ? raftData : rpcData);
+            endPiece(LAST);
         } catch (IOException | RuntimeException | Error e) {
             // The receiver discards the pieces that were already sent when the next item starts.
             body.position(pieceStart);
             throw e;
+        } finally {
+            raftItemBytes = 0;
         }
-        endPiece(LAST);
     }
 
     /** Sends the current body, unless it is empty. */
@@ -78,13 +98,36 @@ final class ItemWriter extends OutputStream {
 
     private void makeRoom() throws IOException {
         if (!body.hasRemaining()) {
+            int lane = pieceFlags & RAFT;
+            if (lane == RAFT) {
+                raftItemBytes += body.position() - pieceStart - PIECE_HEADER_BYTES;
+            }
             endPiece(0);
             flush();
-            startPiece(0);
+            if (lane != RAFT) {
+                insertRaftItems();
+            }
+            startPiece(lane);
         }
     }
 
-    private void startPiece(int flags) {
+    /** Gives Raft up to half of the bytes that are sent during a large RPC. */
+    private void insertRaftItems() throws IOException {
+        raftCreditBytes = Math.min(raftCreditBytes, 0) + Frame.MAX_BODY_BYTES;
+        while (raftCreditBytes > 0) {
+            Item item = waitingRaftItems.get();
+            if (item == null) {
+                return;
+            }
+            raftCreditBytes -= item.weight();
+            add(item);
+        }
+    }
+
+    private void startPiece(int flags) throws IOException {
+        if (body.remaining() <= PIECE_HEADER_BYTES) {
+            flush();
+        }
         pieceStart = body.position();
         pieceFlags = flags;
         body.position(pieceStart + PIECE_HEADER_BYTES);

@@ -54,16 +54,14 @@ final class PeerLink {
     private final long stream;
     private final Sender sender;
     private final ItemQueue queue = new ItemQueue(MemoryLimits.HERE.outboxBytes());
+    private final ItemWriter writer = new ItemWriter(this::sendWithinWindow, queue::pollRaft);
     private final Thread thread;
 
     /** The number of body bytes sent. Only the link's thread uses this field. */
     private long sentBytes;
 
-    /** The value of {@link #sentBytes} when the current item started. Only the link's thread uses this field. */
-    private long itemStartBytes;
-
-    /** The offset after the last bytes of a large item that were sent. */
-    private volatile long largeItemSentBytes;
+    /** The offset after the last bytes of a large Raft message that were sent. */
+    private volatile long largeMessageSentBytes;
 
     private volatile long acknowledgedBytes;
     private volatile Frame.Position lastAcknowledgement = Frame.Position.NONE;
@@ -110,7 +108,7 @@ final class PeerLink {
     /**
      * Updates the flow control after {@link #reader} has read a frame.
      *
-     * @return whether a large item has made notable progress, in either direction
+     * @return whether a large Raft message has made notable progress, in either direction
      */
     synchronized boolean received(Frame frame) {
         boolean wake = false;
@@ -118,7 +116,7 @@ final class PeerLink {
         int bodyBytes = frame.body().limit();
         Frame.Position acknowledged = frame.acknowledged();
         if (acknowledged.stream() == stream && acknowledged.offset() > acknowledgedBytes) {
-            progress = acknowledgedBytes < largeItemSentBytes;
+            progress = acknowledgedBytes < largeMessageSentBytes;
             acknowledgedBytes = acknowledged.offset();
             wake = waitingForWindow;
         }
@@ -132,17 +130,15 @@ final class PeerLink {
         if (wake) {
             LockSupport.unpark(thread);
         }
-        int arrived = reader.partialItemBytes();
+        int arrived = reader.partialRaftBytes();
         return progress || arrived / ACKNOWLEDGE_BYTES > (arrived - bodyBytes) / ACKNOWLEDGE_BYTES;
     }
 
     private void run() {
-        ItemWriter writer = new ItemWriter(this::sendWithinWindow);
         while (!closed) {
             try {
                 boolean last = leaving;
                 for (Item item = queue.poll(); item != null; item = queue.poll()) {
-                    itemStartBytes = sentBytes;
                     writer.add(item);
                 }
                 writer.flush();
@@ -169,8 +165,8 @@ final class PeerLink {
         if (closed) {
             throw new IOException("the link is closed");
         }
-        if (sentBytes - itemStartBytes >= ACKNOWLEDGE_BYTES) {
-            largeItemSentBytes = sentBytes + body.remaining();
+        if (writer.partialRaftBytes() >= ACKNOWLEDGE_BYTES) {
+            largeMessageSentBytes = sentBytes + body.remaining();
         }
         send(Frame.Kind.DATA, body);
     }
@@ -222,7 +218,7 @@ final class PeerLink {
     void close() {
         closed = true;
         queue.close();
-        reader.discardPartialItem();
+        reader.discardPartialItems();
         LockSupport.unpark(thread);
     }
 

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Addresses are {@link ExtendedUUID}s with a raft ID, whatever addresses the channel uses. A node has a new
  *       address after each start, even on the same channel.
  *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
- *   <li>Heartbeats may wait behind a large message. While such a message makes progress, both ends receive
+ *   <li>Heartbeats may wait behind a large Raft message. While such a message makes progress, both ends receive
  *       {@link Event#USER_DEFINED} events with the other end's address as a sign of life.
  * </ul>
  *

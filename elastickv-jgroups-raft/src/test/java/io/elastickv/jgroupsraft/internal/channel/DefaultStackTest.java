@@ -30,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.jgroups.BytesMessage;
 import org.jgroups.logging.Slf4jLogImpl;
@@ -224,16 +223,17 @@ class DefaultStackTest {
     }
 
     @Test
-    void onlyALargeMessageGivesBothEndsSignsOfLife() {
+    void onlyALargeRaftMessageGivesBothEndsSignsOfLife() {
         Endpoint a = start("a", 0);
         Endpoint b = start("b", 1);
         awaitTogether(a, b);
-        IntStream.range(0, 10).forEach(round -> a.echo("b", new byte[100_000]));
+        a.top.down(new BytesMessage(b.top.getAddress(), new byte[100_000]));
+        a.echo("b", new byte[3 << 20]);
         assertThat(List.of(a.top.signsOfLife, b.top.signsOfLife)).allMatch(Collection::isEmpty);
 
         a.top.down(new BytesMessage(b.top.getAddress(), new byte[8 << 20]));
 
-        eventually().until(() -> !b.top.messages.isEmpty());
+        eventually().until(() -> b.top.messages.size() == 2);
         assertThat(b.top.signsOfLife).hasSizeBetween(30, 32).containsOnly(a.top.getAddress());
         assertThat(a.top.signsOfLife).containsOnly(b.top.getAddress());
     }

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Queue;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -23,15 +25,19 @@ class FramesTest {
         return new Item.Request(id, 7, ByteBuffer.wrap(payload));
     }
 
-    private static List<byte[]> frames(long stream, List<Item> items) throws IOException {
+    private static List<byte[]> frames(long stream, List<Item> items, Item... waitingRaftItems) throws IOException {
+        Queue<Item> waiting = new ArrayDeque<>(List.of(waitingRaftItems));
         List<byte[]> frames = new ArrayList<>();
         long[] offset = {0};
-        ItemWriter writer = new ItemWriter(body -> {
-            Frame.Position start = new Frame.Position(stream, offset[0]);
-            frames.add(new Frame(Frame.Kind.DATA, new UUID(1, 2), "a", 3, 4, start, new Frame.Position(5, 6), body)
-                    .encode());
-            offset[0] += body.remaining();
-        });
+        ItemWriter writer = new ItemWriter(
+                body -> {
+                    Frame.Position start = new Frame.Position(stream, offset[0]);
+                    frames.add(
+                            new Frame(Frame.Kind.DATA, new UUID(1, 2), "a", 3, 4, start, new Frame.Position(5, 6), body)
+                                    .encode());
+                    offset[0] += body.remaining();
+                },
+                waiting::poll);
         for (Item item : items) {
             writer.add(item);
         }
@@ -68,6 +74,24 @@ class FramesTest {
             List<Item> items = List.of(request(1, payload), request(2, new byte[0]), request(3, payload));
 
             assertThat(read(frames(size, items))).isEqualTo(items);
+        }
+    }
+
+    @Test
+    void raftMessagesOvertakeALargeRpcWithoutStarvingIt() throws IOException {
+        Random random = new Random(2);
+        for (int size = 2 * Frame.MAX_BODY_BYTES - 60; size < 2 * Frame.MAX_BODY_BYTES; size++) {
+            byte[] payload = new byte[size];
+            random.nextBytes(payload);
+            Item rpc = request(1, payload);
+            Item heartbeat = new Item.Raft(new BytesMessage(null, new byte[1]));
+            Item entry = new Item.Raft(new BytesMessage(null, payload));
+
+            List<Item> items = read(frames(size, List.of(rpc), heartbeat, entry, entry));
+
+            assertThat(items).hasSize(3).endsWith(rpc);
+            assertThat(((Item.Raft) items.get(0)).message().getLength()).isOne();
+            assertThat(((Item.Raft) items.get(1)).message().getArray()).isEqualTo(payload);
         }
     }
 
