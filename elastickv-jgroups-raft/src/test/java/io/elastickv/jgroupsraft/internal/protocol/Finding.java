@@ -1,0 +1,64 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.lang.reflect.Method;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Runs a scenario from docs/jgroups-raft-findings.md on both {@linkplain Variant variants}. The scenario states the
+ * correct behavior in a call of {@link Rule#require}. The safe variant must pass the whole scenario. The stock variant
+ * must violate that rule, and any other failure is an error in the test.
+ *
+ * <p>With {@code -Dfindings.showStockFailures=true}, the violations of the stock variant are reported as test failures.
+ */
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+@ParameterizedTest(name = "{0}")
+@EnumSource(Variant.class)
+@ExtendWith(Finding.Rule.class)
+@interface Finding {
+
+    /** Checks the rule that a finding is about, and expects the stock variant to violate the rule. */
+    final class Rule implements InvocationInterceptor {
+
+        private static final class Violation extends AssertionError {
+            Violation(String rule, AssertionError cause) {
+                super("This rule was violated: " + rule + cause.getMessage(), cause);
+            }
+        }
+
+        /** Runs the assertions that express a rule. */
+        static void require(String rule, Runnable assertions) {
+            try {
+                assertions.run();
+            } catch (AssertionError e) {
+                throw new Violation(rule, e);
+            }
+        }
+
+        @Override
+        public void interceptTestTemplateMethod(
+                Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+                throws Throwable {
+            if (call.getArguments().contains(Variant.SAFE) || Boolean.getBoolean("findings.showStockFailures")) {
+                invocation.proceed();
+                return;
+            }
+            try {
+                invocation.proceed();
+            } catch (Violation expected) {
+                return;
+            }
+            throw new AssertionError("The stock variant kept the rule. Either the scenario no longer reaches the"
+                    + " defect, or a new release of jgroups-raft has fixed the defect. Review the finding.");
+        }
+    }
+}

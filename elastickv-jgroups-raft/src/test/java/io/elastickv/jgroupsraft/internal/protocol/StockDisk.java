@@ -1,0 +1,116 @@
+package io.elastickv.jgroupsraft.internal.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.reflect.Field;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import org.jgroups.protocols.raft.FileBasedLog;
+import org.jgroups.protocols.raft.Log;
+
+/**
+ * A directory with jgroups-raft's FileBasedLog. That log has no seam for faults, so this class replaces the log's file
+ * channel by reflection. {@link #fill} and {@link #failReads} need Linux.
+ */
+final class StockDisk implements TestDisk {
+    /** The size of the header that FileBasedLog writes before each command. */
+    static final int HEADER_BYTES = 26;
+
+    private final Path directory;
+    private final Path entries;
+    private Log log;
+    private FileChannel working;
+
+    StockDisk(Path directory) {
+        this.directory = directory;
+        this.entries = directory.resolve("entries.raft");
+    }
+
+    Path entriesFile() {
+        return entries;
+    }
+
+    @Override
+    public Log open() throws Exception {
+        log = new FileBasedLog();
+        log.init(directory.toString(), Map.of());
+        return log;
+    }
+
+    @Override
+    public void fill() throws Exception {
+        working = replaceChannel(
+                FileChannel.open(Path.of("/dev/full"), StandardOpenOption.READ, StandardOpenOption.WRITE));
+    }
+
+    @Override
+    public void failReads() throws Exception {
+        // Linux can open a directory as a file, but fails each read.
+        working = replaceChannel(FileChannel.open(directory));
+    }
+
+    @Override
+    public void repair() throws Exception {
+        replaceChannel(working).close();
+    }
+
+    /** Discards all entries if the last write of entries was not synced, so the log's fsync setting must not change. */
+    @Override
+    public void cutPower() throws Exception {
+        boolean losesEntries = hasUnsyncedWrites("logEntryStorage");
+        // The vote is the only part of the metadata that is written through the file storage.
+        if (hasUnsyncedWrites("metadataStorage")) {
+            log.votedFor(null);
+        }
+        log.close();
+        if (losesEntries) {
+            Files.write(entries, new byte[0]);
+        }
+    }
+
+    /** Has one step: the temporary file is complete, but has not been renamed. */
+    @Override
+    public boolean crashWhileTruncating(long index, int step) throws Exception {
+        byte[] before = Files.readAllBytes(entries);
+        log.truncate(index);
+        log.close();
+        if (step == 0) {
+            Files.move(entries, directory.resolve("entries.raft.tmp"));
+            Files.write(entries, before);
+        }
+        return step == 0;
+    }
+
+    @Override
+    public void damage(String command, Damage damage) throws Exception {
+        byte[] content = Files.readAllBytes(entries);
+        assertThat(TestDisk.offsetOf(command, content)).isNotNegative();
+        Files.write(entries, damage.apply(content, TestDisk.offsetOf(command, content)));
+    }
+
+    private FileChannel replaceChannel(FileChannel replacement) throws ReflectiveOperationException {
+        Object file = file("logEntryStorage");
+        FileChannel old = (FileChannel) field(file, "channel").get(file);
+        field(file, "channel").set(file, replacement);
+        return old;
+    }
+
+    private boolean hasUnsyncedWrites(String storage) throws ReflectiveOperationException {
+        Object file = file(storage);
+        return !field(file, "requiredFlush").get(file).toString().equals("None");
+    }
+
+    private Object file(String storageName) throws ReflectiveOperationException {
+        Object storage = field(log, storageName).get(log);
+        return field(storage, "fileStorage").get(storage);
+    }
+
+    static Field field(Object owner, String name) throws NoSuchFieldException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+}
