@@ -79,4 +79,74 @@
             </exclusions>
         </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <!-- Runs tests of elastickv-embedded on this engine. Their clusters find JGroupsTestEngine as a service. -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-failsafe-plugin</artifactId>
+                <configuration>
+                    <dependenciesToScan>
+                        <dependency>io.elastickv:elastickv-embedded</dependency>
+                    </dependenciesToScan>
+                    <includes>
+                        <include>io/elastickv/jgroupsraft/**/*IT.java</include>
+                        <include>io/elastickv/embedded/BackupIT.java</include>
+                        <include>io/elastickv/embedded/ClockIT.java</include>
+                        <include>io/elastickv/embedded/CoordinationIT.java</include>
+                        <include>io/elastickv/embedded/ExecutorIT.java</include>
+                        <include>io/elastickv/embedded/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/JdkContractsIT.java</include>
+                        <include>io/elastickv/embedded/MapsIT.java</include>
+                        <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
+                        <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
+                        <include>io/elastickv/embedded/SessionsIT.java</include>
+                        <include>io/elastickv/embedded/TransactionsIT.java</include>
+                        <include>io/elastickv/embedded/WaitQueuesIT.java</include>
+                        <include>io/elastickv/embedded/WatchIT.java</include>
+                    </includes>
+                </configuration>
+            </plugin>
+        </plugins>
+    </build>
+
+    <profiles>
+        <!-- Adds the shared tests that do not fit into the time limit of CI. -->
+        <profile>
+            <id>extended</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-failsafe-plugin</artifactId>
+                        <configuration>
+                            <includes combine.children="append">
+                                <include>io/elastickv/embedded/BackpressureIT.java</include>
+                                <include>io/elastickv/embedded/CallbackExecutorIT.java</include>
+                                <include>io/elastickv/embedded/CheckpointIT.java</include>
+                                <include>io/elastickv/embedded/CommitProtocolIT.java</include>
+                                <include>io/elastickv/embedded/ConcurrentSnapshotsIT.java</include>
+                                <include>io/elastickv/embedded/EvictionOrderIT.java</include>
+                                <include>io/elastickv/embedded/ExecutorLimitsIT.java</include>
+                                <include>io/elastickv/embedded/FaultsIT.java</include>
+                                <include>io/elastickv/embedded/HeapRangesIT.java</include>
+                                <include>io/elastickv/embedded/HeapStoreIT.java</include>
+                                <include>io/elastickv/embedded/LinearizabilityIT.java</include>
+                                <include>io/elastickv/embedded/LockOutageIT.java</include>
+                                <include>io/elastickv/embedded/ReplicationSafetyIT.java</include>
+                                <include>io/elastickv/embedded/ServicesChaosIT.java</include>
+                                <include>io/elastickv/embedded/SnapshotSafetyIT.java</include>
+                                <include>io/elastickv/embedded/TransactionReadsIT.java</include>
+                                <include>io/elastickv/embedded/WatchHistoryIT.java</include>
+                                <include>io/elastickv/embedded/WatchListenerIT.java</include>
+                                <include>io/elastickv/embedded/WatchPreviousValuesIT.java</include>
+                                <include>io/elastickv/embedded/WatchStartIT.java</include>
+                            </includes>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+    </profiles>
 </project>

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,8 +64,15 @@ class BackupIT {
         return contents;
     }
 
-    /** Returns one key from each shard. */
+    /**
+     * Returns one key from each shard. If the engine has only one shard, returns {@link #SHARDS} keys of that shard.
+     */
     private static List<Bytes> keyOfEachShard(LocalCluster cluster) {
+        if (!cluster.isElastic()) {
+            return IntStream.range(0, SHARDS)
+                    .mapToObj(i -> Bytes.utf8("chain" + i))
+                    .toList();
+        }
         List<ShardInfo> shards = cluster.node(0).cluster().shards();
         List<Bytes> keys = new ArrayList<>();
         for (ShardInfo shard : shards) {
@@ -169,7 +177,7 @@ class BackupIT {
                 info = cluster.node(2).backups().exportTo(file, LONG);
             }
             assertThat(info.entries()).isBetween(20_000L + SHARDS, 20_000L + 2 * SHARDS);
-            assertThat(info.shards()).isEqualTo(SHARDS);
+            assertThat(info.shards()).isEqualTo(cluster.isElastic() ? SHARDS : 1);
             assertThat(info.clusterId()).isEqualTo(cluster.node(0).cluster().clusterId());
             assertThat(info.bytes()).isEqualTo(Files.size(file));
             assertThat(cluster.node(0).backups().verify(file)).isEqualTo(info);
@@ -242,7 +250,7 @@ class BackupIT {
             client.awaitReady(LONG);
             for (int round = 0; round < 3; round++) {
                 Path file = directory.resolve("export" + round);
-                int victim = cluster.awaitLeaderOf(round);
+                int victim = cluster.awaitLeaderOf(cluster.isElastic() ? round : 0);
                 CompletableFuture<BackupInfo> export = CompletableFuture.supplyAsync(
                         () -> client.backups().exportTo(file, LONG), task -> new Thread(task, "export").start());
                 if (round > 0) {
@@ -334,6 +342,7 @@ class BackupIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs shards on different nodes")
     void aShardWithoutMajorityFailsTheExportAndHoldsNobodyUp() throws Exception {
         try (LocalCluster cluster = LocalCluster.builder().nodes(5).shards(5).startAndAwaitReady()) {
             List<ShardInfo> shards = cluster.node(0).cluster().shards();
@@ -526,6 +535,7 @@ class BackupIT {
     }
 
     @Test
+    @BuiltInEngineOnly("starts its node without a test cluster")
     void aClusterThatIsNotReachedIsSaid() {
         try (ElastickvNode client = Elastickv.builder()
                 .name("client")

@@ -17,7 +17,6 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
@@ -62,6 +61,7 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("holds a commit up in one of two shards")
     void aSlowCommitSurvivesWhileTheTransactionsOfADeadCoordinatorAreResolved() {
         Bytes primary = keyNear(0);
         Bytes prepared = keyNear(16_000);
@@ -87,6 +87,7 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("holds a commit up in one of two shards")
     void aLiveCommitThatIsHeldUpInAnotherShardLetsAPutThroughAndIsRetried() {
         Bytes primary = keyNear(0);
         Bytes prepared = keyNear(16_000);
@@ -107,6 +108,7 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("splits a shard")
     void aCommitIsRegroupedWhenItsShardSplits() {
         Bytes primary = keyNear(0);
         Bytes moved = keyNear(1_000);
@@ -126,6 +128,7 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     @Test
+    @BuiltInEngineOnly("holds a commit up in one of two shards")
     void aNodeThatClosesLeavesNoKeyLocked() {
         Bytes primary = keyNear(0);
         Bytes prepared = keyNear(16_000);
@@ -241,14 +244,15 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     private boolean isLocked(Bytes key) {
-        EmbeddedNode leader = (EmbeddedNode) cluster.node(cluster.awaitLeaderOf(key));
-        ShardStateMachine shard = leader.hosts().get(cluster.shardOf(key)).stateMachine();
+        ElastickvNode leader = cluster.node(cluster.awaitLeaderOf(key));
+        ShardStateMachine shard =
+                NodeInspection.shards(leader).get(cluster.shardOf(key)).stateMachine();
         return shard.system().intents.blocker(key.toByteArray(), true, 0) != null;
     }
 
     private Stream<ShardStateMachine> replicas() {
         return cluster.running().stream()
-                .flatMap(member -> ((EmbeddedNode) member).hosts().values().stream())
+                .flatMap(member -> NodeInspection.shards(member).values().stream())
                 .map(host -> host.stateMachine())
                 .filter(shard -> !shard.ownership().slots().isEmpty());
     }

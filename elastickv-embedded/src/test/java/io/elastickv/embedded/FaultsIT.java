@@ -161,7 +161,12 @@ final class FaultsIT {
                 .contains("old");
 
         cluster.heal();
-        assertThat(read(cluster.store(leader), KEY)).isEqualTo("new");
+        if (!TestEngine.isBuiltIn() && Failures.of(write) instanceof OutcomeUnknownException) {
+            // The old leader may have sent a retry to another node, which JGroups retransmits after the partition.
+            assertThat(read(cluster.store(leader), KEY)).isIn("new", "lost");
+        } else {
+            assertThat(read(cluster.store(leader), KEY)).isEqualTo("new");
+        }
     }
 
     @Test
@@ -206,10 +211,10 @@ final class FaultsIT {
         Awaitility.await()
                 .untilAsserted(() -> assertThat(cluster.node(1).cluster().shards())
                         .allSatisfy(shard -> assertThat(shard.state()).isEqualTo(ShardInfo.State.NO_LEADER)));
-        cluster.store(0).put(b("k1"), b("majority"));
-        assertThat(read(cluster.store(2), b("k1"))).isEqualTo("majority");
+        cluster.store(0).put(b("k5"), b("majority"));
+        assertThat(read(cluster.store(2), b("k5"))).isEqualTo("majority");
         cluster.heal();
-        assertThat(read(cluster.store(1), b("k1"))).isEqualTo("majority");
+        assertThat(read(cluster.store(1), b("k5"))).isEqualTo("majority");
         assertThat(withDefaultTimeout.join()).isPresent();
     }
 

@@ -3,10 +3,10 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.NodeMetrics;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ShardInfo;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
-import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,27 +40,35 @@ final class SnapshotSafetyIT {
                 .startAndAwaitReady();
     }
 
-    private static CheckpointMetrics.Counts counts(LocalCluster cluster, int member) {
-        return ((EmbeddedNode) cluster.node(member)).checkpointCounts();
+    private static NodeMetrics counts(LocalCluster cluster, int member) {
+        return cluster.node(member).metrics();
     }
 
     /** Writes until the other replicas have compacted their logs beyond the last entry of replica {@code away}. */
     private static void leaveBehind(LocalCluster cluster, int away) {
         int present = (away + 1) % 3;
-        long before = counts(cluster, present).written();
+        // A transport may retransmit the entries that the leader sends before it notices the absence.
+        for (int other : List.of(present, (away + 2) % 3)) {
+            Awaitility.await("the absence is noticed")
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> cluster.node(other).cluster().nodes().stream()
+                            .noneMatch(node -> node.name().equals(LocalCluster.nameOf(away))
+                                    && node.state() == NodeInfo.State.UP));
+        }
+        long before = counts(cluster, present).checkpointsWritten();
         Awaitility.await("checkpoints").atMost(Duration.ofSeconds(30)).until(() -> {
             for (int i = 0; i < 50; i++) {
                 cluster.store(present).put(Bytes.utf8("fill" + i), Bytes.copyOf(new byte[2000]));
             }
-            return counts(cluster, present).written() >= before + 4
-                    && counts(cluster, (away + 2) % 3).written() >= before + 4;
+            return counts(cluster, present).checkpointsWritten() >= before + 4
+                    && counts(cluster, (away + 2) % 3).checkpointsWritten() >= before + 4;
         });
     }
 
     private static void awaitInstalled(LocalCluster cluster, int member) {
         Awaitility.await("a snapshot is installed")
                 .atMost(Duration.ofSeconds(30))
-                .until(() -> counts(cluster, member).installed() > 0);
+                .until(() -> counts(cluster, member).snapshotsInstalled() > 0);
     }
 
     private static long localCounter(LocalCluster cluster, int member) {
@@ -104,7 +112,7 @@ final class SnapshotSafetyIT {
             stop.set(true);
             join(watcher);
             assertThat(wentBack.get()).isNull();
-            assertThat(counts(cluster, away).installed()).isPositive();
+            assertThat(counts(cluster, away).snapshotsInstalled()).isPositive();
         }
     }
 
@@ -133,8 +141,8 @@ final class SnapshotSafetyIT {
             cluster.heal();
             cluster.store(present).put(KEY, number(8));
             Awaitility.await("another replica serves a snapshot")
-                    .until(() -> counts(cluster, present).served()
-                                    + counts(cluster, (away + 2) % 3).served()
+                    .until(() -> counts(cluster, present).snapshotsServed()
+                                    + counts(cluster, (away + 2) % 3).snapshotsServed()
                             > 0);
             assertThat(localCounter(cluster, away)).isEqualTo(7);
             assertThat(cluster.node(away).cluster().shards().get(0).state()).isEqualTo(ShardInfo.State.SERVING);
@@ -170,7 +178,7 @@ final class SnapshotSafetyIT {
                     Awaitility.await().until(() -> localCounter(cluster, member) == value);
                 }
             }
-            assertThat(counts(cluster, 0).failed()).isZero();
+            assertThat(counts(cluster, 0).checkpointsFailed()).isZero();
         }
     }
 

@@ -14,9 +14,8 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
-import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,10 +138,12 @@ final class WaitQueuesIT extends ServicesFixture {
             node.admin().transferLeadership(shard, LocalCluster.nameOf(next), PATIENCE);
             awaitWaiting(key, increments.size());
 
-            node.admin().splitShard(shard, KeySlot.of(key), PATIENCE);
-            await().atMost(PATIENCE).until(() -> cluster.shardOf(key) != shard);
-            awaitWaiting(key, increments.size());
-            node.admin().mergeShards(shard, PATIENCE);
+            if (cluster.isElastic()) {
+                Runnable merge = cluster.splitAt(key);
+                await().atMost(PATIENCE).until(() -> cluster.shardOf(key) != shard);
+                awaitWaiting(key, increments.size());
+                merge.run();
+            }
         }
         assertThat(increments).extracting(CompletableFuture::join).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
     }
@@ -185,8 +186,7 @@ final class WaitQueuesIT extends ServicesFixture {
     private void awaitWaiting(Bytes key, int requests) {
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
             int shard = cluster.shardOf(key);
-            ShardHost host = ((EmbeddedNode) cluster.node(cluster.awaitLeaderOf(shard)))
-                    .hosts()
+            LocalShard host = NodeInspection.shards(cluster.node(cluster.awaitLeaderOf(shard)))
                     .get(shard);
             return host != null
                     && CompletableFuture.supplyAsync(host.endpoint()::waitingRequests, host.loop())

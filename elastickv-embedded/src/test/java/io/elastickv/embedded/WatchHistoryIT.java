@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
@@ -154,6 +155,8 @@ final class WatchHistoryIT {
     @ParameterizedTest
     @ValueSource(ints = {ClusterVersion.SECOND, ClusterVersion.THIRD})
     void historyExpiresAfterTheLastWatcherWithoutFurtherWrites(int version) {
+        assumeTrue(
+                TestEngine.isBuiltIn() || version >= ClusterVersion.THIRD, "only the default engine has old versions");
         try (LocalCluster cluster = LocalCluster.builder()
                 .nodes(1)
                 .requestTimeout(PATIENCE)
