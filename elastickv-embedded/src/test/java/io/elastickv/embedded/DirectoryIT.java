@@ -43,6 +43,7 @@ final class DirectoryIT {
                 .storage(StorageEngine.HEAP)
                 .shards(2)
                 .dataDirectory(directory);
+        TestEngine.underTest().select(builder, List.of("n"));
     }
 
     @AfterEach
@@ -111,7 +112,7 @@ final class DirectoryIT {
     @Test
     void aDirectoryInPlaceOfAFileIsRefused() throws IOException {
         write();
-        for (String name : List.of("lock", "node", "layout")) {
+        for (String name : List.of("lock", "node", TestEngine.isBuiltIn() ? "layout" : "storage")) {
             Path file = directory.resolve(name);
             Path aside = parent.resolve("aside");
             Files.move(file, aside);

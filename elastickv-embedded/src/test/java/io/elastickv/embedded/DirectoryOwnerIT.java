@@ -41,12 +41,14 @@ final class DirectoryOwnerIT {
     }
 
     private static Elastickv builderOn(Path directory) {
-        return Elastickv.builder()
+        Elastickv builder = Elastickv.builder()
                 .name("n")
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .shards(2)
                 .dataDirectory(directory);
+        TestEngine.underTest().select(builder, List.of("n"));
+        return builder;
     }
 
     /** Starts another process on the same directory. */
@@ -63,6 +65,8 @@ final class DirectoryOwnerIT {
                         "127.0.0.1:" + port,
                         "directory",
                         directory.toString(),
+                        "members",
+                        "n",
                         "shards",
                         "2"),
                 new HistoryLines());
