@@ -7,6 +7,7 @@ import org.jgroups.View;
 import org.jgroups.fork.ForkProtocolStack;
 import org.jgroups.protocols.Encrypt;
 import org.jgroups.protocols.FORK;
+import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,7 @@ final class ForkStack implements BaseStack {
                         + " REDIRECT and CLIENT from the channel.");
             }
         }
-        if (fork != null && ProtocolStack.findProtocol(fork, false, Encrypt.class, null) != null) {
+        if (fork != null && RAFT.findProtocol(Encrypt.class, fork, false) != null) {
             throw new IllegalArgumentException("The JGroups channel has its encryption protocol above FORK, so the"
                     + " store's messages would not be encrypted. Move FORK to the top of the stack.");
         }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class LibraryVersions {
     static final String JGROUPS_RAFT = "1.1.4.Final";
 
+    private static final String SUPPORTED_JGROUPS = "5.4.5 or a later version of 5.4 or 5.5";
     private static final String TESTED_JGROUPS = "5.5.7.Final";
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
     private static final String RAFT_PACKAGE = "org/jgroups/protocols/raft/";
@@ -100,11 +101,13 @@ public final class LibraryVersions {
         }
     }
 
-    private static final String SUPPORTED_JGROUPS = "5.5.x";
-
-    static boolean supportsJGroups(String version) {
+    private static boolean supportsJGroups(String version) {
         Matcher parts = VERSION.matcher(version);
-        return parts.matches() && Integer.parseInt(parts.group(1)) == 5 && Integer.parseInt(parts.group(2)) == 5;
+        if (!parts.matches() || Integer.parseInt(parts.group(1)) != 5) {
+            return false;
+        }
+        int minor = Integer.parseInt(parts.group(2));
+        return minor == 5 || (minor == 4 && Integer.parseInt(parts.group(3)) >= 5);
     }
 
     private static @Nullable String property(ClassLoader loader, String resource, String key) throws IOException {

@@ -44,6 +44,7 @@ public final class PeerTcp extends BasicTCP {
     private final Handshakes handshakes;
     private final Map<IpAddress, Destination> destinations = new ConcurrentHashMap<>();
     private volatile @Nullable PeerAcceptor acceptor;
+    private volatile boolean running;
     private volatile IpAddress self;
     private volatile PeerAddress filteredSelf;
 
@@ -128,7 +129,7 @@ public final class PeerTcp extends BasicTCP {
 
     @Override
     protected void handleConnect() {
-        connected = true;
+        running = true;
         PeerAcceptor bound = acceptor;
         if (bound != null) {
             bound.start(socket ->
@@ -138,7 +139,7 @@ public final class PeerTcp extends BasicTCP {
 
     @Override
     protected void handleDisconnect() {
-        connected = false;
+        running = false;
         PeerAcceptor bound = acceptor;
         if (bound != null) {
             bound.close();
@@ -158,7 +159,7 @@ public final class PeerTcp extends BasicTCP {
         if (destination == null) {
             destination =
                     destinations.computeIfAbsent(address, peer -> new Destination(peer, this, handshakes, threads));
-            if (!connected) {
+            if (!running) {
                 destination.close();
             }
         }
@@ -168,7 +169,7 @@ public final class PeerTcp extends BasicTCP {
     @Override
     public void send(Address to, byte[] data, int offset, int length) {
         LinkFilter filter = network.linkFilter();
-        if (connected
+        if (running
                 && to instanceof IpAddress peer
                 && !peer.equals(self)
                 && (filter == LinkFilter.OPEN || filter.allows(filteredSelf, peerAddress(peer)))) {
@@ -192,8 +193,7 @@ public final class PeerTcp extends BasicTCP {
                     .filter(member -> peer.equals(getPhysicalAddressFromCache(member)))
                     .toList();
         }
-        if (connected && !suspects.isEmpty()) {
-            num_suspect_events.increment();
+        if (running && !suspects.isEmpty()) {
             thread_pool.execute(() -> up_prot.up(new Event(Event.SUSPECT, suspects)));
         }
     }
@@ -227,7 +227,8 @@ public final class PeerTcp extends BasicTCP {
         @Override
         public boolean process(Message message, boolean oob) {
             if (message.hasArray() && Frame.startsAt(message.getArray(), message.getOffset(), message.getLength())) {
-                tp.passMessageUp(message, true, false, true);
+                // The constructor is protected. The method that the handler calls differs between JGroups versions.
+                new SingleMessageHandler(message) {}.run();
                 return true;
             }
             return super.process(message, oob);

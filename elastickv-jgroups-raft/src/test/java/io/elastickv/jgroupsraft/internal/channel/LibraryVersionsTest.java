@@ -62,11 +62,18 @@ class LibraryVersionsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"4.2.30.Final", "5.3.15.Final", "5.6.0.Final", "6.5.0", "unknown"})
+    @ValueSource(strings = {"4.2.30.Final", "5.3.15.Final", "5.4.4.Final", "5.6.0.Final", "6.5.0", "unknown"})
     void anUnsupportedVersionOfJGroupsIsRefused(String version) {
         assertThatIllegalStateException()
                 .isThrownBy(() -> LibraryVersions.check(with(Map.of(JGROUPS_METADATA, "jgroups.version=" + version))))
                 .withMessageContainingAll("has version " + version, "Pin the dependency org.jgroups:jgroups to");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"5.4.5.Final", "5.4.12.Final", "5.5.0.Final"})
+    void aSupportedVersionOfJGroupsPasses(String version) {
+        assertThatCode(() -> LibraryVersions.check(with(Map.of(JGROUPS_METADATA, "jgroups.version=" + version))))
+                .doesNotThrowAnyException();
     }
 
     @Test
