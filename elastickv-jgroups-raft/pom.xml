@@ -95,6 +95,8 @@
                         <include>io/elastickv/embedded/BackupIT.java</include>
                         <include>io/elastickv/embedded/ClockIT.java</include>
                         <include>io/elastickv/embedded/CoordinationIT.java</include>
+                        <include>io/elastickv/embedded/DirectoryIT.java</include>
+                        <include>io/elastickv/embedded/DirectoryOwnerIT.java</include>
                         <include>io/elastickv/embedded/ExecutorIT.java</include>
                         <include>io/elastickv/embedded/FunctionsIT.java</include>
                         <include>io/elastickv/embedded/JdkContractsIT.java</include>
@@ -127,6 +129,9 @@
                                 <include>io/elastickv/embedded/CheckpointIT.java</include>
                                 <include>io/elastickv/embedded/CommitProtocolIT.java</include>
                                 <include>io/elastickv/embedded/ConcurrentSnapshotsIT.java</include>
+                                <include>io/elastickv/embedded/CorruptionMatrixIT.java</include>
+                                <include>io/elastickv/embedded/DiskFullIT.java</include>
+                                <include>io/elastickv/embedded/DiskSpaceIT.java</include>
                                 <include>io/elastickv/embedded/EvictionOrderIT.java</include>
                                 <include>io/elastickv/embedded/ExecutorLimitsIT.java</include>
                                 <include>io/elastickv/embedded/FaultsIT.java</include>
