@@ -22,27 +22,28 @@ public final class LibraryVersions {
     private static final String SUPPORTED_JGROUPS = "5.4.5 or a later version of 5.4 or 5.5";
     private static final String TESTED_JGROUPS = "5.5.7.Final";
     private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
-    private static final String RAFT_PACKAGE = "org/jgroups/protocols/raft/";
+    private static final String ROOT_PACKAGE = "org/jgroups/";
     private static final List<String> RAFT_CLASSES = List.of(
-            "RAFT",
-            "RaftImpl",
-            "Leader",
-            "Follower",
-            "Learner",
-            "ELECTION",
-            "election/BaseElection",
-            "state/RaftState",
-            "PersistentState",
-            "InternalCommand",
-            "Log",
-            "LogEntry",
-            "LogEntries",
-            "AppendEntriesRequest",
-            "AppendEntriesResponse",
-            "AppendResult",
-            "REDIRECT",
-            "CLIENT");
-    private static final long RAFT_CHECKSUM = 0x6e076ac8L;
+            "protocols/raft/RAFT",
+            "protocols/raft/RaftImpl",
+            "protocols/raft/Leader",
+            "protocols/raft/Follower",
+            "protocols/raft/Learner",
+            "protocols/raft/ELECTION",
+            "protocols/raft/election/BaseElection",
+            "protocols/raft/state/RaftState",
+            "protocols/raft/PersistentState",
+            "protocols/raft/InternalCommand",
+            "protocols/raft/Log",
+            "protocols/raft/LogEntry",
+            "protocols/raft/LogEntries",
+            "protocols/raft/AppendEntriesRequest",
+            "protocols/raft/AppendEntriesResponse",
+            "protocols/raft/AppendResult",
+            "protocols/raft/REDIRECT",
+            "protocols/raft/CLIENT",
+            "raft/Settable");
+    private static final long RAFT_CHECKSUM = 0xdf64c316L;
 
     private static volatile boolean passed;
 
@@ -72,17 +73,18 @@ public final class LibraryVersions {
     private static void checkRaft(ClassLoader loader) throws IOException {
         CRC32 checksum = new CRC32();
         for (String name : RAFT_CLASSES) {
-            try (InputStream in = loader.getResourceAsStream(RAFT_PACKAGE + name + ".class")) {
+            try (InputStream in = loader.getResourceAsStream(ROOT_PACKAGE + name + ".class")) {
                 checksum.update(in == null ? new byte[0] : in.readAllBytes());
             }
         }
-        if (checksum.getValue() == RAFT_CHECKSUM) {
+        String stated = property(loader, "META-INF/maven/org.jgroups/jgroups-raft/pom.properties", "version");
+        boolean statesOtherVersion = stated != null && !stated.equals(JGROUPS_RAFT);
+        if (checksum.getValue() == RAFT_CHECKSUM && !statesOtherVersion) {
             return;
         }
-        String stated = property(loader, "META-INF/maven/org.jgroups/jgroups-raft/pom.properties", "version");
-        String found = loader.getResource(RAFT_PACKAGE + "RAFT.class") == null
+        String found = loader.getResource(ROOT_PACKAGE + "protocols/raft/RAFT.class") == null
                 ? "no jgroups-raft"
-                : stated == null || stated.equals(JGROUPS_RAFT)
+                : !statesOtherVersion
                         ? "another version, or classes that were modified or relocated"
                         : "version " + stated;
         throw new IllegalStateException("This replication engine corrects parts of jgroups-raft, and is safe only with"

@@ -46,8 +46,8 @@ class LibraryVersionsTest {
     }
 
     @Test
-    void anotherVersionOfJGroupsRaftIsNamed() {
-        ClassLoader loader = with(Map.of(RAFT_CLASS, "other code", RAFT_METADATA, "version=1.1.5.Final"));
+    void anotherVersionOfJGroupsRaftIsRefusedEvenIfItsProtocolsAreTheSame() {
+        ClassLoader loader = with(Map.of(RAFT_METADATA, "version=1.1.5.Final"));
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> LibraryVersions.check(loader))
