@@ -325,9 +325,8 @@ public final class MemoryStore implements ShardStore {
     @Override
     public <T extends @Nullable Object> T read(int slot, Function<SlotReader, T> read) {
         while (true) {
-            checkKept(slot);
             long time = logTimeMillis();
-            Slot source = table.get(slot);
+            Slot source = tableWith(slot).get(slot);
             if (source == null) {
                 checkKept(slot);
                 return read.apply(new EmptySlot(time));
@@ -351,9 +350,8 @@ public final class MemoryStore implements ShardStore {
      */
     @Override
     public Timed<StoredValue> getTimed(int slot, byte[] key) {
-        checkKept(slot);
         long batches = batchCount.getAcquire();
-        SlotTable source = table;
+        SlotTable source = tableWith(slot);
         Bucket bucket = batches % 2 == 0 ? source.liveBucket(slot) : null;
         if (bucket != null) {
             Timed<StoredValue> found = new Timed<>(bucket.get(key), logTimeMillis());
@@ -363,6 +361,16 @@ public final class MemoryStore implements ShardStore {
             }
         }
         return ShardStore.super.getTimed(slot, key);
+    }
+
+    /**
+     * Returns the current table, or throws if the store no longer has the slot. The table is read before the check,
+     * because a split that is followed by {@link #clear} replaces the table with a smaller one.
+     */
+    private SlotTable tableWith(int slot) {
+        SlotTable current = table;
+        checkKept(slot);
+        return current;
     }
 
     @Override
