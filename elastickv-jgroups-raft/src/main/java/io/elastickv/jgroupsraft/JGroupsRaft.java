@@ -51,8 +51,9 @@ import org.jgroups.JChannel;
  * <h2>Network</h2>
  *
  * <p>By default, the node runs a TCP stack on the builder's address and finds the other nodes through the builder's
- * seeds. The default stack is neither encrypted nor authenticated. To use other discovery protocols or encryption, pass
- * a JGroups configuration to {@link #stack}, or a channel to {@link #channel}.
+ * seeds. {@link Elastickv#tls} and {@link Elastickv#sharedSecret} secure the default stack. To use other protocols,
+ * pass a JGroups configuration to {@link #stack}, or a channel to {@link #channel}. Such a stack must provide its own
+ * encryption, and the builder's TLS settings are refused.
  *
  * <p>{@link Elastickv#start()} throws an {@link IllegalArgumentException} if the builder has a setting that this engine
  * cannot honor, such as {@link Elastickv#scaling}.
@@ -108,8 +109,12 @@ public final class JGroupsRaft extends ReplicationEngine {
     }
 
     /**
-     * Returns an engine that runs on the application's channel. The engine adds the protocols of jgroups-raft. A
-     * channel can serve only one node.
+     * Returns an engine that runs on the application's channel. The protocols of jgroups-raft run in a fork stack. A
+     * connected channel must have {@code FORK} at the top of its stack. The engine adds {@code FORK} to an unconnected
+     * channel, and connects the channel to the {@link #clusterName}.
+     *
+     * <p>The node never disconnects or closes the channel. Close the node before the channel. After the node has been
+     * closed, a new node can start on the same channel.
      *
      * @param channel the application's channel
      * @return a new engine with the other settings of this engine
@@ -121,7 +126,8 @@ public final class JGroupsRaft extends ReplicationEngine {
 
     /**
      * Returns an engine that connects its channel to the JGroups cluster with the given name. All nodes must use the
-     * same name. The default is {@code "elastickv"}.
+     * same name. The default is {@code "elastickv"}. On the application's {@link #channel}, the name is also the ID of
+     * the fork stack, so stores with different names can share a channel.
      *
      * @param name the name of the JGroups cluster
      * @return a new engine with the other settings of this engine
