@@ -57,6 +57,7 @@ final class ProtocolSimulationTest {
                 cluster.counts.forEach((what, count) -> counts.merge(what, count, Integer::sum));
                 counts.merge("leader", cluster.checker.leaderCount(), Integer::sum);
             } catch (AssertionError | RuntimeException e) {
+                System.out.println("Seed " + seed + " failed.");
                 failures.add(new AssertionError("Seed " + seed + " failed. " + e.getMessage(), e));
             }
         }
