@@ -196,7 +196,10 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        return new Vote(preVote, log.lastTerm(), log.last(), log.members(), isMember() && !node.delivery.hasGap());
+        // After an interrupted member change, a learner may be the only node that can win. The learner then commits
+        // the first entry of its term and hands over. A ballot prefers every candidate that has a seat.
+        boolean eligible = (log.members().isFounded() || isMember()) && !node.delivery.hasGap();
+        return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }
 
     private boolean mayCoordinate() {

@@ -156,6 +156,33 @@ class SeatsTest {
     }
 
     @Test
+    void aLearnerResolvesAnInterruptedChangeThatBlocksAllMembers() throws Exception {
+        SteppedGroup group = SteppedGroup.started("b", "a", "c");
+        Node learner = group.start("d");
+        group.write("x");
+        group.filter = (from, to, body) -> true;
+        CompletableFuture<byte[]> change = group.node("b").raft.addServer("d");
+        group.settle();
+        Directory withChange = group.stop("b");
+        assertThat(change).isCompletedExceptionally();
+
+        // Only the learner receives the first entry of the next leader.
+        group.settle();
+        group.filter = (from, to, body) -> body instanceof RaftMessage.Append && to != learner;
+        group.node("c").election.startVotingThread();
+        group.runUntil(() -> learner.raft.lastAppended() == 3);
+        group.stop("c");
+
+        group.filter = (from, to, body) -> false;
+        group.start("b", withChange);
+        group.runUntil(() -> group.node("a").raft.status().leading()
+                || group.node("b").raft.status().leading());
+        group.write("y");
+        assertThat(learner.raft.members()).containsExactly("a", "b", "c");
+        assertThat(learner.applied).containsExactly("x", "y");
+    }
+
+    @Test
     void aRemovedLeaderWithTheLongestLogCompletesItsRemovalAfterARestart() throws Exception {
         SteppedGroup group = SteppedGroup.started("a", "b");
         group.filter = (from, to, body) -> true;
