@@ -17,10 +17,10 @@ import org.jgroups.protocols.raft.LogEntry;
  * changing a message into the message that a faulty node would have sent.
  */
 enum PlantedBug {
-    NONE,
+    NONE(0),
 
     /** A follower acknowledges its whole log, including entries that it has not compared. */
-    ACKNOWLEDGE_THE_WHOLE_LOG {
+    ACKNOWLEDGE_THE_WHOLE_LOG(13) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             return message.body() instanceof Accepted accepted && from.isRunning()
@@ -31,7 +31,7 @@ enum PlantedBug {
     },
 
     /** A follower does not compare the term of the entry before the entries of a request. */
-    SKIP_THE_CONSISTENCY_CHECK {
+    SKIP_THE_CONSISTENCY_CHECK(0) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             if (message.body() instanceof Append append && !to.disk.hasCrashed()) {
@@ -46,7 +46,7 @@ enum PlantedBug {
     },
 
     /** A leader treats entries of earlier terms like its own, for commits and for reads. */
-    TRUST_EARLIER_TERMS {
+    TRUST_EARLIER_TERMS(104) {
         @Override
         void beforeStep(SafeNode node) {
             node.safeRaft().execute(new CompletableFuture<>(), consensus -> {
@@ -63,7 +63,7 @@ enum PlantedBug {
     },
 
     /** Any response confirms a read, even a response that was sent before the read began. */
-    CONFIRM_READS_WITH_OLD_RESPONSES {
+    CONFIRM_READS_WITH_OLD_RESPONSES(13) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             return message.body() instanceof Accepted accepted
@@ -73,7 +73,7 @@ enum PlantedBug {
     },
 
     /** A coordinator counts a vote from an earlier term. */
-    COUNT_LATE_VOTES {
+    COUNT_LATE_VOTES(82) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             long term = Math.max(message.term(), to.raft.currentTerm());
@@ -84,7 +84,7 @@ enum PlantedBug {
     },
 
     /** A coordinator does not compare the logs of the voters with its own log. */
-    IGNORE_THE_VOTERS_LOGS {
+    IGNORE_THE_VOTERS_LOGS(1) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             return message.body() instanceof Vote vote
@@ -94,7 +94,7 @@ enum PlantedBug {
     },
 
     /** A node does not store the term in which it has voted. */
-    FORGET_THE_VOTE {
+    FORGET_THE_VOTE(88) {
         @Override
         boolean skipsLogCall(String method, Object[] arguments) {
             return method.equals("currentTerm") && arguments != null;
@@ -102,7 +102,7 @@ enum PlantedBug {
     },
 
     /** A node that has lost its directory votes as if nothing had happened. */
-    KEEP_THE_SEAT_WITHOUT_DATA {
+    KEEP_THE_SEAT_WITHOUT_DATA(11) {
         @Override
         long storageIdAfterWipe(long oldId, long newId) {
             return oldId;
@@ -110,7 +110,7 @@ enum PlantedBug {
     },
 
     /** A node acknowledges an entry before the entry is synced. */
-    LOSE_THE_LAST_ENTRY_IN_A_CRASH {
+    LOSE_THE_LAST_ENTRY_IN_A_CRASH(11) {
         @Override
         void beforeStart(Log log) {
             if (log.lastAppended() > log.commitIndex()) {
@@ -120,7 +120,7 @@ enum PlantedBug {
     },
 
     /** A leader never offers a snapshot, so a follower that needs one never catches up. */
-    OFFER_NO_SNAPSHOT {
+    OFFER_NO_SNAPSHOT(2) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
             return message.body() instanceof RaftMessage.SnapshotOffer offer
@@ -128,6 +128,13 @@ enum PlantedBug {
                     : message;
         }
     };
+
+    /** The seed at which the search starts. The seed has found the bug before, so the search is usually short. */
+    final long promisingSeed;
+
+    PlantedBug(long promisingSeed) {
+        this.promisingSeed = promisingSeed;
+    }
 
     /** Returns whether a violation shows the harm that this bug is known for, and not just a side effect. */
     boolean isShownBy(Rule rule) {

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
 final class ProtocolSimulationTest {
-    private static final int DEFAULT_SEEDS = 100;
+    private static final int DEFAULT_SEEDS = 200;
     private static final int SEEDS_PER_BUG = 2_000;
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.elastickv");
 
@@ -97,7 +97,7 @@ final class ProtocolSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsAPlantedBug(PlantedBug bug) {
-        for (long seed = 0; seed < SEEDS_PER_BUG; seed++) {
+        for (long seed = bug.promisingSeed; seed < bug.promisingSeed + SEEDS_PER_BUG; seed++) {
             try {
                 new Simulation(seed, bug).run();
             } catch (SimulationChecker.Violation found) {
