@@ -14,8 +14,9 @@ import java.util.Objects;
 import org.jgroups.JChannel;
 
 /**
- * A replication engine that runs the {@code RAFT} and {@code ELECTION} protocols of jgroups-raft in a JGroups stack.
- * Pass an instance to {@link Elastickv#replication}:
+ * A replication engine that runs subclasses of jgroups-raft's {@code RAFT} and {@code ELECTION} protocols in a JGroups
+ * stack. The subclasses correct safety defects, so nodes with the unmodified protocols cannot join. Pass an instance to
+ * {@link Elastickv#replication}:
  *
  * <pre>{@code
  * ElastickvNode node = Elastickv.builder()
@@ -44,7 +45,8 @@ import org.jgroups.JChannel;
  * }</pre>
  *
  * <p>A {@linkplain Elastickv#storageless() storage-less} node only forwards requests. It learns the members from the
- * cluster, so the names that it passes to {@link #members} do not matter.
+ * cluster, so the names that it passes to {@link #members} do not matter, except that its own name must not be among
+ * them.
  *
  * <p>The methods of {@link ClusterAdmin} that split, merge or balance shards are not available with this engine.
  *
@@ -100,7 +102,7 @@ public final class JGroupsRaft extends ReplicationEngine {
      * Returns an engine that builds its channel from a JGroups XML configuration. The configuration contains the
      * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft.
      *
-     * @param xmlResourceOrFile the name of a class path resource, or the path of a file
+     * @param xmlResourceOrFile the path of a file or, if there is no such file, the name of a class path resource
      * @return a new engine with the other settings of this engine
      * @throws IllegalArgumentException if the name is blank, or if this engine already has a {@link #channel}
      */

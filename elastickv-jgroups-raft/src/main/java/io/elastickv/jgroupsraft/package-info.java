@@ -1,4 +1,7 @@
-/** A replication engine that runs jgroups-raft on the application's JGroups. */
+/**
+ * A replication engine that runs subclasses of jgroups-raft's protocols on the application's JGroups. Start with
+ * {@link io.elastickv.jgroupsraft.JGroupsRaft}.
+ */
 @NullMarked
 package io.elastickv.jgroupsraft;
 
