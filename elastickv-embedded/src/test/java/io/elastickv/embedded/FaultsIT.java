@@ -170,6 +170,7 @@ final class FaultsIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs links between nodes that JGroups puts into different views")
     void aNodeThatDoesNotReachTheLeaderGoesThroughOthers() {
         cluster.store(0).put(KEY, b("0"));
         int leader = cluster.awaitLeaderOf(KEY);

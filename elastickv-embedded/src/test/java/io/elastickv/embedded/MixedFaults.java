@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 
 /**
  * Kills, pauses and partitions processes on {@link NetworkNamespaces} while every member serves requests. The history
@@ -122,9 +123,11 @@ public final class MixedFaults {
         cluster.start(killed);
         histories.join(killed);
         cluster.awaitServing();
-        assertThat(Long.parseLong(cluster.member(killed).ask("snapshots").join()))
-                .as("snapshots that the restarted member has installed")
-                .isPositive();
+        // The member can serve requests through the leader before it has installed the snapshot.
+        Awaitility.await("the restarted member installs a snapshot")
+                .atMost(Duration.ofSeconds(60))
+                .until(() ->
+                        Long.parseLong(cluster.member(killed).ask("snapshots").join()) > 0);
         return "the leader is paused, isolated, unable to send, unable to receive, and killed";
     }
 
