@@ -34,6 +34,11 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-jgroups-raft</artifactId>
         </dependency>
+        <!-- Overrides the test scope of the parent POM. -->
+        <dependency>
+            <groupId>org.jgroups</groupId>
+            <artifactId>jgroups</artifactId>
+        </dependency>
         <dependency>
             <groupId>info.picocli</groupId>
             <artifactId>picocli</artifactId>

@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
  * A replication engine that replaces the built-in Raft implementation. Pass an engine to {@link Elastickv#replication}.
  * The module {@code elastickv-jgroups-raft} provides the only such engine, {@code JGroupsRaft}.
  *
- * <p>Applications must not extend this class. Its protected members use internal types, which change without notice.
+ * <p>Applications must not extend this class. Its abstract method uses internal types, which change without notice.
  */
 public abstract class ReplicationEngine {
 
@@ -19,6 +19,7 @@ public abstract class ReplicationEngine {
      *
      * @param config the validated settings of the builder
      * @return the running node
+     * @hidden
      */
     protected abstract ElastickvNode start(NodeConfig config);
 }

@@ -139,6 +139,11 @@ public final class JGroupsRaft extends ReplicationEngine {
         return new JGroupsRaft(settings.withClusterName(Objects.requireNonNull(name, "clusterName")));
     }
 
+    /**
+     * Starts a node on jgroups-raft.
+     *
+     * @hidden
+     */
     @Override
     protected ElastickvNode start(NodeConfig config) {
         return JGroupsRaftNode.start(config, settings);
