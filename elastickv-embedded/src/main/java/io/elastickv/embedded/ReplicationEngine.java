@@ -21,5 +21,6 @@ public abstract class ReplicationEngine {
      * @return the running node
      * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
     protected abstract ElastickvNode start(NodeConfig config);
 }

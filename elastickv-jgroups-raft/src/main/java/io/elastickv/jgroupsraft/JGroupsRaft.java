@@ -145,6 +145,7 @@ public final class JGroupsRaft extends ReplicationEngine {
      * @hidden
      */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden.
     protected ElastickvNode start(NodeConfig config) {
         return JGroupsRaftNode.start(config, settings);
     }
