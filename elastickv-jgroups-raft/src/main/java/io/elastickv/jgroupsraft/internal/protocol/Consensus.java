@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntry;
+import org.jgroups.raft.util.Utils;
+import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +73,11 @@ final class Consensus {
             throw new IllegalStateException(
                     "Node " + self.name() + " cannot read its state, and no other member has a copy: "
                             + state.recoveryProblems()
-                            + ". Restore the unreadable files from a copy, or import a backup into an empty node.");
+                            + ". Restore the unreadable files from a copy, or import a backup into an empty node."
+                            + (log.members().isFounded()
+                                    ? ""
+                                    : " If members were added later, they do have a copy: start this node with an"
+                                            + " empty directory, and with join(...) instead of seeds(...)."));
         }
         snapshots = new Snapshots(this);
         following = new Following(this);
@@ -190,7 +196,7 @@ final class Consensus {
     }
 
     void receive(Received message) {
-        if (isFromAnotherCluster(message)) {
+        if (isFromAnotherCluster(message) || isExcluded(message.from())) {
             return;
         }
         if (!message.sender().equals(identities.put(message.from(), message.sender()))) {
@@ -233,6 +239,25 @@ final class Consensus {
         } else if (leadership != null && (body instanceof Accepted || body instanceof Rejected)) {
             leadership.onResponse(message);
         }
+    }
+
+    /**
+     * Returns whether to ignore a node outside the view. A leader that has missed its exclusion could otherwise keep a
+     * follower that cannot send it any requests, and so keep the nodes in the view from electing their own leader.
+     */
+    private boolean isExcluded(Address sender) {
+        return !view.contains(sender) && viewMayHoldMajority();
+    }
+
+    /** Returns whether the view has enough nodes with the names of members to form a majority. */
+    boolean viewMayHoldMajority() {
+        return view.stream().filter(this::mayBeMember).count() >= log.members().majority();
+    }
+
+    /** Returns whether an address has a member's raft ID, or does not reveal its raft ID. */
+    boolean mayBeMember(Address address) {
+        String name = address instanceof ExtendedUUID ? Utils.extractRaftId(address) : null;
+        return name == null || log.members().seats().containsKey(name);
     }
 
     private boolean isFromAnotherCluster(Received message) {

@@ -3,6 +3,7 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.Log;
@@ -11,12 +12,19 @@ import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.Options;
 import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Closes the public methods of RAFT through which JMX, probe or application code could bypass the protocol, and keeps
  * RAFT's own state and statistics up to date for these tools. {@link SafeRaft} is the only subclass.
  */
 public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
+
+    private static final Logger LOG = LoggerFactory.getLogger(GuardedRaft.class);
+
+    /** Replaces RAFT's list, whose modification during a role change would stop the protocol with an exception. */
+    private final List<RoleChange> roleListeners = new CopyOnWriteArrayList<>();
 
     private volatile RaftStatus status = RaftStatus.INITIAL;
     private volatile Observation observed = Observation.NONE;
@@ -209,6 +217,30 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         RaftStatus known = status;
         boolean unseated = known.members().isFounded() && !known.voter();
         return super.changeRole(role == Role.Follower && unseated ? Role.Learner : role);
+    }
+
+    /** Adds a listener, which is called on the protocol's thread and must not block. Thread-safe. */
+    @Override
+    public RAFT addRoleListener(RoleChange listener) {
+        roleListeners.add(listener);
+        return this;
+    }
+
+    @Override
+    public RAFT remRoleListener(RoleChange listener) {
+        roleListeners.remove(listener);
+        return this;
+    }
+
+    @Override
+    protected void notifyRoleChangeListeners(Role role) {
+        for (RoleChange listener : roleListeners) {
+            try {
+                listener.roleChanged(role);
+            } catch (Throwable e) {
+                LOG.warn("A role listener of node {} has failed.", raft_id, e);
+            }
+        }
     }
 
     abstract void stepDown();

@@ -34,6 +34,10 @@ final class Snapshots {
         this.log = node.log;
     }
 
+    boolean isInstalling() {
+        return installing;
+    }
+
     /** Starts to install the checkpoint of another node, unless an installation is running or has just failed. */
     void install(String source, long minIndex) {
         if (installing || node.now() < nextInstallAt) {

@@ -17,6 +17,11 @@ record Timing(long heartbeatNanos, long electionNanos) {
         }
     }
 
+    /** Returns the least time for which a node that has voted waits for the result of the election. */
+    long voteNanos() {
+        return electionNanos / 5 * 3;
+    }
+
     /**
      * Returns the most by which one step advances the protocol's time. A longer gap means that this node was paused,
      * which is no reason to suspect other nodes.

@@ -7,8 +7,6 @@ import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;
-import org.jgroups.raft.util.Utils;
-import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +36,7 @@ final class Voting {
     private long nextAttemptAt;
     private long electionEndsAt;
     private long viewChangedAt;
+    private long givesWayUntil = Long.MAX_VALUE;
     private String problem = "No election has been attempted yet.";
 
     Voting(Consensus node, SafeElection election, Random random) {
@@ -92,7 +91,7 @@ final class Voting {
         if (poll.preVote() > 0) {
             if (node.leader() == null && node.now() >= electionEndsAt) {
                 node.send(message.from(), ownVote(poll.preVote()));
-                if (preVotes != null && message.from().compareTo(node.address()) < 0) {
+                if (preVotes != null && message.from().compareTo(node.address()) < 0 && mayGiveWay()) {
                     // Two coordinators that start the same term would split the votes. Comparing the addresses
                     // lets exactly one of them give way, even if their views differ.
                     problem = preVotes.problem();
@@ -103,6 +102,12 @@ final class Voting {
             vote(message.term(), message.from());
             node.send(message.from(), ownVote(0));
         }
+    }
+
+    /** Limits the time for giving way, because the other coordinator may be unable to receive any votes. */
+    private boolean mayGiveWay() {
+        givesWayUntil = Math.min(givesWayUntil, node.now() + node.timing.electionNanos());
+        return node.now() < givesWayUntil;
     }
 
     /** Counts a pre-vote of any term, or a binding vote of the current term. */
@@ -137,6 +142,7 @@ final class Voting {
         preVotes = null;
         votes = null;
         electionEndsAt = 0;
+        givesWayUntil = Long.MAX_VALUE;
     }
 
     void leaderLost() {
@@ -161,8 +167,14 @@ final class Voting {
         node.advanceTerm(term);
         votedFor = coordinator;
         mayAccept = true;
-        electionEndsAt = node.now() + TimeUnit.MILLISECONDS.toNanos(election.voteTimeout());
+        // A longer election timeout indicates slow disks or a slow network, where the votes also take longer.
+        electionEndsAt =
+                node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
+        if (node.now() >= givesWayUntil) {
+            // Coordinators that no longer give way avoid repeated split votes by a random delay, as in standard Raft.
+            nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
+        }
     }
 
     private void poll(Ballot ballot) {
@@ -198,8 +210,13 @@ final class Voting {
         RaftLog log = node.log;
         // After an interrupted member change, a learner may be the only node that can win. The learner then commits
         // the first entry of its term and hands over. A ballot prefers every candidate that has a seat.
-        boolean eligible = (log.members().isFounded() || isMember()) && !node.delivery.hasGap();
+        boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
+    }
+
+    /** A leader replicates only to its view, and applies no entries while it lacks or installs a snapshot. */
+    private boolean couldServe() {
+        return node.viewMayHoldMajority() && !node.delivery.hasGap() && !node.snapshots.isInstalling();
     }
 
     private boolean mayCoordinate() {
@@ -233,8 +250,7 @@ final class Voting {
             if (earlier.equals(node.address())) {
                 break;
             }
-            String name = earlier instanceof ExtendedUUID ? Utils.extractRaftId(earlier) : null;
-            if (name == null || node.log.members().seats().containsKey(name)) {
+            if (node.mayBeMember(earlier)) {
                 rank++;
             }
         }
