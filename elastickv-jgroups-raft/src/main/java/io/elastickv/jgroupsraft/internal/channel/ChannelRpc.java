@@ -35,6 +35,9 @@ public final class ChannelRpc implements Rpc {
     private static final long TIMEOUT_CHECK_MILLIS = 10;
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
+    /** How long a reachable peer may send no reply. Nodes exchange their status every second. */
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final String node;
     private final StoreLinks links;
     private final ChannelThreads threads;
@@ -64,9 +67,14 @@ public final class ChannelRpc implements Rpc {
         }
     }
 
+    /**
+     * {@inheritDoc} A peer in the view does not count while it answers no requests. JGroups keeps two members in one
+     * view as long as the coordinator reaches both, even if they cannot reach each other.
+     */
     @Override
     public boolean reaches(String peer) {
-        return !closed && (peer.equals(node) || links.linkTo(peer) != null);
+        PeerLink link = links.linkTo(peer);
+        return !closed && (peer.equals(node) || (link != null && link.unansweredNanos(nanos()) < SILENCE_NANOS));
     }
 
     /**
@@ -107,7 +115,11 @@ public final class ChannelRpc implements Rpc {
             return;
         }
         PendingCalls calls = link == null ? localCalls : link.calls;
-        long deadline = nanos() + Math.min(Math.max(timeoutNanos, 0), Long.MAX_VALUE / 2);
+        long now = nanos();
+        if (link != null) {
+            link.requestSent(now);
+        }
+        long deadline = now + Math.min(Math.max(timeoutNanos, 0), Long.MAX_VALUE / 2);
         long id = calls.add(callback, deadline);
         Item.Request request =
                 new Item.Request(link == null ? id : id + link.callIdOffset, method, ByteBuffer.wrap(payload));
@@ -245,6 +257,7 @@ public final class ChannelRpc implements Rpc {
 
             @Override
             public void reply(PeerLink from, Item.Reply reply) {
+                from.replyReceived();
                 complete(from.calls.remove(reply.id() - from.callIdOffset), reply);
             }
 

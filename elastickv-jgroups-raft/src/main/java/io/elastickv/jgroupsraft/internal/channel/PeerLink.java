@@ -65,6 +65,10 @@ final class PeerLink {
 
     private volatile long acknowledgedBytes;
     private volatile Frame.Position lastAcknowledgement = Frame.Position.NONE;
+
+    /** The time of the first request since the last reply, or -1 if there has been no such request. */
+    private volatile long unansweredSinceNanos = -1;
+
     private volatile boolean answerDue;
     private volatile boolean waitingForWindow;
     private volatile boolean leaving;
@@ -96,6 +100,23 @@ final class PeerLink {
     /** Queues an item, and returns false if there is no room. The item may wait until {@link #flush} is called. */
     boolean offer(Item item) {
         return queue.offer(item);
+    }
+
+    /** Records a request to the peer. The time must not be negative. */
+    void requestSent(long nowNanos) {
+        if (unansweredSinceNanos < 0) {
+            unansweredSinceNanos = nowNanos;
+        }
+    }
+
+    void replyReceived() {
+        unansweredSinceNanos = -1;
+    }
+
+    /** Returns how long the peer has been sent requests without replying to any. */
+    long unansweredNanos(long nowNanos) {
+        long since = unansweredSinceNanos;
+        return since < 0 ? 0 : nowNanos - since;
     }
 
     /** Makes the link's thread send the queued items. Does not block. */
