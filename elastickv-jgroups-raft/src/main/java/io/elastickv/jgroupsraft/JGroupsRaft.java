@@ -100,7 +100,9 @@ public final class JGroupsRaft extends ReplicationEngine {
 
     /**
      * Returns an engine that builds its channel from a JGroups XML configuration. The configuration contains the
-     * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft.
+     * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft. On a
+     * TCP transport, the engine also sets {@code tcp_nodelay}, and gives a per-destination bundler one thread for each
+     * member.
      *
      * @param xmlResourceOrFile the path of a file or, if there is no such file, the name of a class path resource
      * @return a new engine with the other settings of this engine

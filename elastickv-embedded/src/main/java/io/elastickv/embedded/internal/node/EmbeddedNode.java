@@ -208,10 +208,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         try (InterruptFlag ignored = InterruptFlag.aside()) {
             return open(config);
         } catch (IllegalStateException e) {
-            throw InterruptFlag.isCauseOf(e)
-                    ? new IllegalStateException(
-                            "node " + config.name() + " did not start: the starting thread was interrupted", e)
-                    : e;
+            throw InterruptFlag.explainStartFailure(config.name(), e);
         }
     }
 

@@ -7,6 +7,7 @@ import org.jgroups.View;
 import org.jgroups.fork.ForkProtocolStack;
 import org.jgroups.protocols.Encrypt;
 import org.jgroups.protocols.FORK;
+import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
@@ -34,7 +35,8 @@ final class ForkStack implements BaseStack {
         this.clusterName = clusterName;
         FORK fork = channel.getProtocolStack().findProtocol(FORK.class);
         // The application's channel may itself be a fork.
-        this.main = fork == null ? channel : fork.getProtocolStack().getChannel();
+        ProtocolStack stackOfFork = fork == null ? null : fork.getProtocolStack();
+        this.main = stackOfFork == null ? channel : stackOfFork.getChannel();
         if (main.isClosed()) {
             throw new IllegalArgumentException("The JGroups channel is closed. Pass an open channel.");
         }
@@ -54,6 +56,10 @@ final class ForkStack implements BaseStack {
         if (fork != null && RAFT.findProtocol(Encrypt.class, fork, false) != null) {
             throw new IllegalArgumentException("The JGroups channel has its encryption protocol above FORK, so the"
                     + " store's messages would not be encrypted. Move FORK to the top of the stack.");
+        }
+        if (fork != null && RAFT.findProtocol(GMS.class, fork, false) != null) {
+            throw new IllegalArgumentException("The JGroups channel has GMS above FORK, so the store would not learn"
+                    + " of the channel's members. Move FORK to the top of the stack.");
         }
     }
 
@@ -79,6 +85,8 @@ final class ForkStack implements BaseStack {
                 fork = new FORK().processStateEvents(false);
                 main.getProtocolStack().addProtocol(fork);
             }
+            // ProtocolStack.insertProtocol does not tell a protocol about its stack.
+            fork.setProtocolStack(main.getProtocolStack());
             if (fork.get(clusterName) != null) {
                 throw new IllegalStateException("The JGroups channel already has a fork stack named \"" + clusterName
                         + "\". Close the node that uses it, or choose another name with JGroupsRaft.clusterName(...).");

@@ -59,6 +59,11 @@ record Peers(Map<String, PeerLink> byName, List<Address> raftAddresses, List<Str
         return new Peers(Map.of(), List.of(raftAddress), List.of(name), duplicates);
     }
 
+    static String describeDuplicate(String name) {
+        return "two running nodes are named " + name + ", and the one that joined later is ignored:"
+                + " give each node its own name";
+    }
+
     Collection<PeerLink> links() {
         return byName.values();
     }

@@ -5,17 +5,22 @@ import io.elastickv.embedded.internal.transport.LinkFilter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.REDIRECT;
 import org.jgroups.stack.Protocol;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The JGroups stack of one node, with the Raft protocols at its top. Thread-safe. */
 public final class RaftChannel implements AutoCloseable {
 
     /** The name of the JGroups cluster, unless the application chooses another name. */
     public static final String DEFAULT_CLUSTER_NAME = "elastickv";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftChannel.class);
 
     private final String node;
     private final int probePort;
@@ -120,6 +125,7 @@ public final class RaftChannel implements AutoCloseable {
         try {
             JChannel started = base.connect(links, protocols);
             channel = started;
+            TransportWarnings.of(links.getTransport()).forEach(warning -> LOG.warn("node {}: {}", node, warning));
             mbeans.register(started);
             if (probePort != 0) {
                 probe = new ProbeServer(node, started, probePort, threads);
@@ -128,6 +134,9 @@ public final class RaftChannel implements AutoCloseable {
         } catch (IllegalStateException | IllegalArgumentException e) {
             throw e;
         } catch (Exception e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
             throw new IllegalStateException("The JGroups stack of node " + node + " could not start: " + e, e);
         } finally {
             if (!connected) {
@@ -139,6 +148,16 @@ public final class RaftChannel implements AutoCloseable {
     /** Returns the names of the running nodes in this node's JGroups view, including this node. */
     public List<String> members() {
         return links.memberNames();
+    }
+
+    /**
+     * Returns whether all other nodes in the view satisfy a condition. Returns false while another node has this node's
+     * name, because this node may then be unable to see the view.
+     */
+    public boolean allPeersMatch(Predicate<String> condition) {
+        Peers peers = links.peers();
+        return !peers.duplicates().contains(node)
+                && peers.byName().keySet().stream().allMatch(condition);
     }
 
     /** Returns the transport address of one of the {@link #members()} as {@code host:port}, or null if unknown. */

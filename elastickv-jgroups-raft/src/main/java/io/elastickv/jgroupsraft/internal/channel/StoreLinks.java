@@ -149,6 +149,10 @@ public final class StoreLinks extends Protocol {
         return peers.names();
     }
 
+    Peers peers() {
+        return peers;
+    }
+
     /** Returns the link to a node in the view, or null. */
     @Nullable
     PeerLink linkTo(String name) {
@@ -169,10 +173,7 @@ public final class StoreLinks extends Protocol {
 
     List<String> problems() {
         List<String> problems = new ArrayList<>(ignored.values());
-        for (String name : peers.duplicates()) {
-            problems.add("two running nodes are named " + name + ", and the one that joined later is ignored:"
-                    + " give each node its own name");
-        }
+        peers.duplicates().forEach(name -> problems.add(Peers.describeDuplicate(name)));
         return problems;
     }
 
@@ -275,6 +276,9 @@ public final class StoreLinks extends Protocol {
     private void publishView() {
         Peers before = peers;
         peers = Peers.of(channelView, local_addr, node, raftAddress, links);
+        peers.duplicates().stream()
+                .filter(name -> !before.duplicates().contains(name))
+                .forEach(name -> LOG.warn("node {}: {}", node, Peers.describeDuplicate(name)));
         if (!left && (views == 0 || !peers.raftAddresses().equals(before.raftAddresses()))) {
             NameCache.add(raftAddress, node);
             peers.links().forEach(link -> NameCache.add(link.raftAddress, link.name));

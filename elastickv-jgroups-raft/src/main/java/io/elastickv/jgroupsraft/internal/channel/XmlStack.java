@@ -2,6 +2,7 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import org.jgroups.JChannel;
 import org.jgroups.conf.ProtocolConfiguration;
 import org.jgroups.conf.ProtocolStackConfigurator;
 import org.jgroups.conf.XmlConfigurator;
+import org.jgroups.protocols.BasicTCP;
 import org.jgroups.protocols.TP;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.raft.CLIENT;
@@ -126,6 +128,19 @@ final class XmlStack extends OwnedStack {
 
     @Override
     JChannel createChannel() {
+        JChannel channel = configure();
+        // The channel carries only the store's traffic, so the node corrects two defaults; see TransportWarnings.
+        if (channel.getProtocolStack().getTransport() instanceof BasicTCP tcp) {
+            tcp.tcpNodelay(true);
+            Field single = TransportWarnings.singleSenderThreadField(tcp.getBundler());
+            if (single != null) {
+                Util.setField(single, tcp.getBundler(), false);
+            }
+        }
+        return channel;
+    }
+
+    private JChannel configure() {
         try {
             return new JChannel(new ProtocolStackConfigurator() {
                 @Override

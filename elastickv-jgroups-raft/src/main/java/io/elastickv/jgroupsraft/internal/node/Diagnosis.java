@@ -66,6 +66,12 @@ final class Diagnosis {
             problems.add("a new cluster forms only when all its founding members " + founders + " are running, but "
                     + absent + " are not in the JGroups view; start them, and check that they use the cluster name \""
                     + settings.clusterName() + "\" and can discover this node");
+            List<String> others = roster.up().stream()
+                    .filter(node -> !founders.contains(node) && !roster.isStorageless(node))
+                    .toList();
+            if (!others.isEmpty()) {
+                problems.add("the running nodes " + others + " are not founding members; check their names");
+            }
         }
         return withNetworkProblems(
                 problems.isEmpty()

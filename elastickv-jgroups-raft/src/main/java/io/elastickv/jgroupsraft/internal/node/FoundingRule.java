@@ -1,6 +1,8 @@
 package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -14,14 +16,18 @@ final class FoundingRule implements BooleanSupplier {
     private static final long LISTENING_NANOS = 1_000_000_000L;
 
     private final Roster roster;
+    private final RaftChannel channel;
+    private final List<String> founders;
     private final boolean joins;
     private final long listeningNanos;
     private volatile long connectedNanos;
     private volatile boolean connected;
 
-    FoundingRule(NodeConfig config, EngineSettings settings, Roster roster) {
+    FoundingRule(NodeConfig config, EngineSettings settings, Roster roster, RaftChannel channel) {
         NodeConfig.Contacts contacts = config.network().contacts();
         this.roster = roster;
+        this.channel = channel;
+        this.founders = settings.members();
         this.joins = !contacts.join().isEmpty();
         // Waiting is pointless if discovery can find only the founding members.
         boolean mayFindOthers = !settings.usesDefaultStack()
@@ -41,8 +47,14 @@ final class FoundingRule implements BooleanSupplier {
         if (joins || !connected || System.nanoTime() - connectedNanos < listeningNanos) {
             return false;
         }
-        return roster.view().stream()
-                .map(roster::status)
-                .allMatch(status -> status != null && !status.hasClusterData());
+        return channel.allPeersMatch(this::permitsFounding);
+    }
+
+    /** A peer prevents the founding if it belongs to a cluster, or could found another cluster at the same time. */
+    private boolean permitsFounding(String peer) {
+        PeerStatus status = roster.status(peer);
+        return status != null
+                && !status.hasClusterData()
+                && (status.founders().equals(founders) || !status.founders().contains(peer));
     }
 }

@@ -141,6 +141,8 @@ public final class JGroupsRaftNode extends AbstractNode {
                 node.close();
                 throw e;
             }
+        } catch (IllegalStateException e) {
+            throw InterruptFlag.explainStartFailure(config.name(), e);
         }
     }
 
@@ -165,7 +167,8 @@ public final class JGroupsRaftNode extends AbstractNode {
             RemoteGroup.registerHeaders();
             channel.connect();
         } else {
-            storage.connect(channel, settings.members(), new FoundingRule(config, settings, roster), this::failSoon);
+            FoundingRule founding = new FoundingRule(config, settings, roster, channel);
+            storage.connect(channel, settings.members(), founding, this::failSoon);
             storage.begin(services.backups()::isReserved, router.fullNodes(), roster::broadcast);
             services.limitHistories(storage.memory, clock);
         }

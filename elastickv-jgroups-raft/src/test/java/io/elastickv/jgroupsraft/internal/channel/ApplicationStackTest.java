@@ -24,8 +24,12 @@ import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.FORK;
 import org.jgroups.protocols.SYM_ENCRYPT;
+import org.jgroups.protocols.TCP;
+import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -169,6 +173,55 @@ class ApplicationStackTest {
                             .isEnabled())
                     .isFalse();
         }
+    }
+
+    @Test
+    void anXmlStackNeitherDelaysSmallMessagesNorBlocksOnOneMember() throws Exception {
+        String xml = Stacks.xml(ports.get(0), ports, "").replace("tcp_nodelay=\"true\"", "");
+
+        try (JChannel channel = new XmlStack("a", "test", ((StackSource.Xml) file(xml)).location()).createChannel()) {
+            assertThat(TransportWarnings.of(channel.getProtocolStack().getTransport()))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void harmfulDefaultsOfTheTransportAreReported() throws Exception {
+        // The channel is never connected, so its diagnostics open no socket.
+        TCP transport = (TCP) channel(0, "").getProtocolStack().getTransport();
+        transport.tcpNodelay(false).getDiagnosticsHandler().setEnabled(true);
+        assertThat(TransportWarnings.of(transport))
+                .satisfiesExactly(
+                        warning -> assertThat(warning).contains("diag.passcode"),
+                        warning -> assertThat(warning).contains("tcp_nodelay"),
+                        warning -> assertThat(warning).contains("use_single_sender_thread"));
+
+        transport
+                .nonBlockingSends(true)
+                .tcpNodelay(true)
+                .getDiagnosticsHandler()
+                .setPasscode("secret");
+        assertThat(TransportWarnings.of(transport)).isEmpty();
+    }
+
+    @Test
+    void theApplicationMayInsertForkInCode() throws Exception {
+        JChannel channel = channel(0, "");
+        channel.getProtocolStack().insertProtocolAtTop(new FORK());
+        channel.connect("application");
+
+        Endpoint.awaitTogether(
+                start("a", channel), start("b", channel(1, "<FORK/>").connect("application")));
+    }
+
+    @Test
+    void aChannelWithForkBelowTheMembershipProtocolIsRefused() throws Exception {
+        JChannel channel = channel(0, "");
+        channel.getProtocolStack().insertProtocol(new FORK(), ProtocolStack.Position.BELOW, GMS.class);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> start("a", channel))
+                .withMessageContaining("GMS above FORK");
     }
 
     @Test

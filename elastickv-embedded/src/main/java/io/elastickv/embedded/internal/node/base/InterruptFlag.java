@@ -27,6 +27,14 @@ public final class InterruptFlag implements AutoCloseable {
         return false;
     }
 
+    /** Returns the exception to throw for a failed start. An interrupt would otherwise look like a disk error. */
+    public static IllegalStateException explainStartFailure(String node, IllegalStateException failure) {
+        return isCauseOf(failure)
+                ? new IllegalStateException(
+                        "node " + node + " did not start: the starting thread was interrupted", failure)
+                : failure;
+    }
+
     @Override
     public void close() {
         if (set) {

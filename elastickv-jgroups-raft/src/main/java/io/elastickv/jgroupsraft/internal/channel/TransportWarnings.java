@@ -1,0 +1,62 @@
+package io.elastickv.jgroupsraft.internal.channel;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import org.jgroups.protocols.BasicTCP;
+import org.jgroups.protocols.Bundler;
+import org.jgroups.protocols.PerDestinationBundler;
+import org.jgroups.protocols.TCP;
+import org.jgroups.protocols.TP;
+import org.jgroups.protocols.TransferQueueBundler;
+import org.jgroups.stack.DiagnosticsHandler;
+import org.jgroups.util.Util;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the settings of a transport that harm the store. An application rarely chooses them, but inherits them from
+ * JGroups' defaults and sample configurations.
+ */
+final class TransportWarnings {
+
+    private TransportWarnings() {}
+
+    /** Describes each harmful setting and its remedy. */
+    static List<String> of(TP transport) {
+        List<String> warnings = new ArrayList<>();
+        DiagnosticsHandler diagnostics = transport.getDiagnosticsHandler();
+        if (diagnostics != null && diagnostics.isEnabled() && diagnostics.getPasscode() == null) {
+            warnings.add("JGroups' diagnostics are on without a passcode, so anyone who reaches their port can remove"
+                    + " members of the store, even if the stack is encrypted. Set diag.enabled=\"false\" or"
+                    + " diag.passcode on the transport");
+        }
+        if (transport instanceof BasicTCP tcp && !tcp.tcpNodelay()) {
+            warnings.add("the JGroups transport delays small messages, which can add 40 ms to each request. Set"
+                    + " tcp_nodelay=\"true\" on the transport");
+        }
+        if (transport instanceof TCP tcp && !tcp.nonBlockingSends() && hasOneSenderThread(tcp.getBundler())) {
+            warnings.add("the JGroups transport sends to all members on one thread, so one paused member can stop the"
+                    + " store until the failure detector removes that member. Set bundler_type=\"per-destination\" on"
+                    + " the transport, and bundler.use_single_sender_thread=\"false\" if your version of JGroups has"
+                    + " that attribute");
+        }
+        return warnings;
+    }
+
+    private static boolean hasOneSenderThread(Bundler bundler) {
+        Field single = singleSenderThreadField(bundler);
+        return single != null
+                ? Boolean.TRUE.equals(Util.getField(single, bundler))
+                : bundler instanceof TransferQueueBundler;
+    }
+
+    /**
+     * Returns the attribute that makes a per-destination bundler share one thread, or null if the bundler has none. The
+     * accessors of that attribute differ between the supported versions of JGroups.
+     */
+    static @Nullable Field singleSenderThreadField(Bundler bundler) {
+        return bundler instanceof PerDestinationBundler
+                ? Util.getField(bundler.getClass(), "use_single_sender_thread")
+                : null;
+    }
+}
