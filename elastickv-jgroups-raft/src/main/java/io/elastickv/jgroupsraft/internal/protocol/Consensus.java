@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.raft.util.Utils;
@@ -50,6 +51,7 @@ final class Consensus {
     private final Map<Address, Identity> identities = new HashMap<>();
     private final Set<Address> reportedStrangers = new HashSet<>();
     private Map<String, Address> addresses = Map.of();
+    private List<Address> channelView = List.of();
     private List<Address> view = List.of();
     private @Nullable Leadership leadership;
     private @Nullable Address leader;
@@ -103,6 +105,7 @@ final class Consensus {
         return raft.getAddress();
     }
 
+    /** Returns the channel's view, followed by the nodes that {@link #admit} has added since its last change. */
     List<Address> view() {
         return view;
     }
@@ -196,7 +199,7 @@ final class Consensus {
     }
 
     void receive(Received message) {
-        if (isFromAnotherCluster(message) || isExcluded(message.from())) {
+        if (isFromAnotherCluster(message) || !admit(message.from())) {
             return;
         }
         if (!message.sender().equals(identities.put(message.from(), message.sender()))) {
@@ -242,16 +245,25 @@ final class Consensus {
     }
 
     /**
-     * Returns whether to ignore a node outside the view. A leader that has missed its exclusion could otherwise keep a
-     * follower that cannot send it any requests, and so keep the nodes in the view from electing their own leader.
+     * Returns whether to handle a node's message. If the channel's view can hold a majority, other nodes are ignored: a
+     * leader that has missed its exclusion could otherwise keep a follower that cannot send it any requests. If the
+     * view is too small, the sender is added to it, because views cannot merge while their coordinators are cut off
+     * from each other.
      */
-    private boolean isExcluded(Address sender) {
-        return !view.contains(sender) && viewMayHoldMajority();
+    private boolean admit(Address sender) {
+        if (view.contains(sender) || view.isEmpty()) {
+            return true;
+        }
+        if (mayHoldMajority(channelView)) {
+            return false;
+        }
+        useView(Stream.concat(view.stream(), Stream.of(sender)).toList());
+        return true;
     }
 
-    /** Returns whether the view has enough nodes with the names of members to form a majority. */
-    boolean viewMayHoldMajority() {
-        return view.stream().filter(this::mayBeMember).count() >= log.members().majority();
+    /** Returns whether enough of the addresses have the raft IDs of members to form a majority. */
+    boolean mayHoldMajority(List<Address> nodes) {
+        return nodes.stream().filter(this::mayBeMember).count() >= log.members().majority();
     }
 
     /** Returns whether an address has a member's raft ID, or does not reveal its raft ID. */
@@ -285,9 +297,13 @@ final class Consensus {
     }
 
     void viewChanged(List<Address> members) {
-        if (members.equals(view)) {
-            return;
+        if (!members.equals(channelView)) {
+            channelView = members;
+            useView(members);
         }
+    }
+
+    private void useView(List<Address> members) {
         view = members;
         identities.keySet().retainAll(members);
         reportedStrangers.retainAll(members);

@@ -216,7 +216,7 @@ final class Voting {
 
     /** A leader replicates only to its view, and applies no entries while it lacks or installs a snapshot. */
     private boolean couldServe() {
-        return node.viewMayHoldMajority() && !node.delivery.hasGap() && !node.snapshots.isInstalling();
+        return node.mayHoldMajority(node.view()) && !node.delivery.hasGap() && !node.snapshots.isInstalling();
     }
 
     private boolean mayCoordinate() {

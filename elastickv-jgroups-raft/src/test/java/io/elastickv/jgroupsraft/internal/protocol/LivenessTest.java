@@ -64,19 +64,21 @@ class LivenessTest {
     }
 
     @Test
-    void aNodeWhoseViewHasNoMajorityHelpsToElectANodeOutsideThatView() {
+    void aMajorityThatIsSpreadOverTwoViewsElectsTheNodeWithTheLongestLog() {
         SteppedGroup five = SteppedGroup.started("a", "b", "c", "d", "e");
         five.stop("e");
         Node coordinator = five.node("a");
         Node between = five.node("b");
         five.filter =
                 (from, to, body) -> (from == coordinator || to == coordinator) && from != between && to != between;
+        coordinator.propose("x");
+        five.settle();
         View minority = View.create(coordinator.address, 2, coordinator.address, between.address);
         coordinator.raft.handleView(minority);
         between.raft.handleView(minority);
-        five.runUntil(() -> five.leaders().equals(List.of(five.node("c"))));
-        five.write("x");
-        assertThat(between.applied).containsExactly("x");
+        five.runUntil(() -> five.leaders().equals(List.of(between)));
+        five.write("y");
+        assertThat(five.node("c").applied).containsExactly("x", "y");
     }
 
     @Test
