@@ -37,7 +37,8 @@ import org.jgroups.JChannel;
  *
  * <p>All nodes name the same <em>founding members</em>, also after members have been added or removed. The cluster
  * forms when all founding members have met for the first time. From then on, a majority of the current members is
- * enough. A node that is not a member receives the data and serves requests, but does not vote until it is added:
+ * enough. A node that is not a member receives the data and serves requests, but does not vote until it is added. On
+ * the default stack, start such a node with {@link Elastickv#join(String...) join} instead of seeds:
  *
  * <pre>{@code
  * node.admin().addReplica(0, "d", Duration.ofMinutes(5));

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.jgroups.BytesMessage;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.PhysicalAddress;
+import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.Discovery;
 import org.jgroups.protocols.PingData;
@@ -40,6 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class SeedDiscovery extends Discovery {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
     private static final long CHECK_MILLIS = 5;
+    private static final int MEMBERS_PER_SEARCH = 3;
     private static final long LOOKUP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final String node;
@@ -78,6 +81,7 @@ public final class SeedDiscovery extends Discovery {
     protected void findMembers(List<Address> members, boolean initial, Responses responses) {
         Set<PhysicalAddress> targets = new LinkedHashSet<>(seeds);
         targets.addAll(known.nextToAsk(System.nanoTime()));
+        membersToSkip().forEach(targets::remove);
         ask(targets, initial);
         if (System.nanoTime() - lookedUpNanos >= LOOKUP_INTERVAL_NANOS && lookingUp.compareAndSet(false, true)) {
             // A name lookup or the application's discovery may block, so the search does not wait for them.
@@ -86,6 +90,25 @@ public final class SeedDiscovery extends Discovery {
         if (initial) {
             endWhenAllHaveAnswered(responses);
         }
+    }
+
+    /**
+     * Returns the addresses of the view's members, except for the coordinator and a few random others. A search is
+     * meant to find nodes outside the view, and runs too often to involve all members of a large cluster.
+     */
+    private List<PhysicalAddress> membersToSkip() {
+        View current = view;
+        if (current == null) {
+            return List.of();
+        }
+        List<Address> others = new ArrayList<>(current.getMembers());
+        others.remove(local_addr);
+        others.remove(current.getCoord());
+        Collections.shuffle(others);
+        return others.stream()
+                .skip(MEMBERS_PER_SEARCH)
+                .map(this::physicalAddressOf)
+                .toList();
     }
 
     private void ask(Set<PhysicalAddress> targets, boolean initial) {
@@ -183,7 +206,20 @@ public final class SeedDiscovery extends Discovery {
                 return; // The coordinator's own answer ends the search.
             }
         }
+        if (data != null && !data.getAddress().equals(sender) && is_server && !isForeignCoordinator(data)) {
+            // MERGE3 sends a message for each entry that is passed on, and every response names all members. The
+            // traffic would grow with the third power of the cluster's size, so the named member answers for itself.
+            addDiscoveryResponseToCaches(data.getAddress(), data.getLogicalName(), data.getPhysicalAddr());
+            if (!known.contains(data.getPhysicalAddr())) {
+                remember(data.getPhysicalAddr());
+            }
+            return;
+        }
         super.handleDiscoveryResponse(data, sender);
+    }
+
+    private boolean isForeignCoordinator(PingData data) {
+        return data.isCoord() && !data.getAddress().equals(current_coord);
     }
 
     @Override
