@@ -3,6 +3,8 @@
  *
  * <p>The upper part of the stack is always the same: {@link StoreLinks}, ELECTION, RAFT and REDIRECT. The lower part is
  * the default stack, the application's XML configuration, or the application's channel up to its FORK protocol.
+ *
+ * <p>Large because the three kinds of stack share their protocols, addresses and frames, which stay package-private.
  */
 @NullMarked
 package io.elastickv.jgroupsraft.internal.channel;
