@@ -157,7 +157,9 @@ final class MapCostTest {
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        evictDownTo(39_000);
+        // The partition's entries of one batch share a version, so they are old together or not at all. With this
+        // bound, the age limit lies in the middle of the second batch, and sampling cannot move it into the third.
+        evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)
                 .allMatch(entry -> entry.getValue() >= BATCH);
