@@ -66,7 +66,7 @@ public final class StoreLinks extends Protocol {
         void closed(PeerLink link);
     }
 
-    /** What this node knows about one incarnation of a peer. The knowledge outlives the links to that incarnation. */
+    /** The state of one incarnation of a peer. The state outlives the links to that incarnation. */
     private static final class Incarnation {
         final ItemReader reader = new ItemReader(Item.MAX_BYTES);
         boolean stopped;

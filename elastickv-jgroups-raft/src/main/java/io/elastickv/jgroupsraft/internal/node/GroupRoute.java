@@ -120,7 +120,7 @@ final class GroupRoute implements GroupListener {
         publishMembers();
         changed.run();
         if (first) {
-            return; // The first report repeats what the node knew when it stopped.
+            return; // The first report repeats the status from before the restart.
         }
         for (String node : now) {
             if (!before.contains(node)) {

@@ -37,7 +37,7 @@ final class RemoteGroup {
         }
     }
 
-    /** Returns what this node knows about the group. Thread-safe. */
+    /** Returns this node's view of the group's status. Thread-safe. */
     RaftStatus status() {
         return status;
     }

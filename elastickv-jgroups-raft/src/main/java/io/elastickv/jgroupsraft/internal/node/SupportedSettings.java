@@ -9,7 +9,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks the builder's settings against what this engine can do. The channel checks the network settings. */
+/** Checks the builder's settings against this engine's features. The channel checks the network settings. */
 final class SupportedSettings {
 
     private static final Logger LOG = LoggerFactory.getLogger(SupportedSettings.class);

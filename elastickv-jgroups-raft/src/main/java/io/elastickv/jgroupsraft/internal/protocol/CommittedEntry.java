@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param index the position in the log
  * @param term the term of the leader that created the entry
- * @param command the proposed bytes, which nobody may modify, or null if the protocol created the entry
+ * @param command the proposed bytes, which must not be modified, or null if the protocol created the entry
  * @param members the members as of this entry, which a checkpoint at this index must store
  * @param proposal the object that was passed to {@link SafeRaft#propose} if this node still waits for the entry
  */

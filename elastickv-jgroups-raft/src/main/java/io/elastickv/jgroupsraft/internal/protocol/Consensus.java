@@ -157,7 +157,7 @@ final class Consensus {
         now += Math.max(0, Math.min(elapsedNanos, timing.maxStepNanos()));
     }
 
-    /** Runs the timers, and carries out what the messages and calls of this step have prepared. */
+    /** Runs the timers, and completes the work that the messages and calls of this step have started. */
     void finishStep() {
         following.checkLeader();
         voting.tick();

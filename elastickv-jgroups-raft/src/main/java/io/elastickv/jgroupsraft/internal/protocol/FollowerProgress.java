@@ -1,7 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 /**
- * What the leader knows about another node.
+ * The leader's record of another node's progress.
  *
  * @param name the node's raft ID
  * @param voter whether the node counts toward a majority

@@ -28,7 +28,7 @@ final class Following {
         this.log = node.log;
     }
 
-    /** Forgets what was verified, because the term has changed or a snapshot has replaced the log. */
+    /** Forgets the verified index, because the term has changed or a snapshot has replaced the log. */
     void reset() {
         verified = 0;
         round = 0;

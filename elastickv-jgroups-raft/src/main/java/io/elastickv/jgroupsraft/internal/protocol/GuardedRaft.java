@@ -41,7 +41,7 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return "RAFT";
     }
 
-    /** Returns what this node knows about its group. Thread-safe. */
+    /** Returns this node's view of the group's status. Thread-safe. */
     public RaftStatus status() {
         return status;
     }

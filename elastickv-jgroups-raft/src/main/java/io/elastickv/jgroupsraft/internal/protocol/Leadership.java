@@ -113,7 +113,7 @@ final class Leadership {
         }
     }
 
-    /** Commits what a majority stores, sends what the peers need, and answers the reads that are confirmed. */
+    /** Commits the entries that a majority has stored, sends pending messages, and answers confirmed reads. */
     void flush() {
         commit();
         long round = reads.roundToSend();

@@ -46,7 +46,7 @@ final class Peer {
         this.heardAt = node.now();
     }
 
-    /** Returns who the node is, or null if the node has not responded in this term. */
+    /** Returns the node's identity, or null if the node has not responded in this term. */
     @Nullable
     Identity identity() {
         return identity;

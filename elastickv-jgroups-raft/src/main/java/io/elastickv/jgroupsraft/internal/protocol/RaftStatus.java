@@ -3,7 +3,7 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows about its group.
+ * A node's view of its group's status.
  *
  * @param term the current term
  * @param leader the raft ID of the leader, or null if no leader is known
