@@ -172,7 +172,9 @@ final class SpaceReclaimer {
         }
         List<Snapshot> kept = status.checkpoints();
         if (kept.isEmpty() || kept.get(0).index() < replica.target) {
-            return Step.CHECKPOINT;
+            // The log before the previous checkpoint is discarded next, so an only voter must be able to fall back on
+            // it.
+            return isOnlyVoter(status) ? Step.INDEPENDENT_CHECKPOINT : Step.CHECKPOINT;
         }
         if (group.snapshots().pinnedIndex() < replica.target) {
             return Step.NONE; // Another node is fetching an old checkpoint, whose files cannot be deleted yet.

@@ -3,16 +3,19 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,5 +123,34 @@ class CheckpointerTest {
         started().run();
         Awaitility.await().until(() -> !checkpointer.isPending(1));
         assertThat(checkpointer.isPending(0)).isTrue();
+    }
+
+    @Test
+    void anOnlyVoterReclaimsSpaceWithACheckpointThatSharesNoFiles() throws InterruptedException {
+        ReplicaGroup group = groups.get(0);
+        Bytes key = IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> Bytes.utf8("key-" + i))
+                .filter(candidate -> cluster.shardOf(candidate) == 0)
+                .findFirst()
+                .orElseThrow();
+        SpaceReclaimer reclaimer = new SpaceReclaimer(
+                Objects.requireNonNull(nodes(cluster).get(0).storage()).log(), CheckpointPolicy.DEFAULT, 0);
+        cluster.store(0).put(key, Bytes.copyOf(new byte[900_000]));
+        reclaimer.update(Map.of(0, group), 0);
+        cluster.store(0).delete(key);
+
+        // This checkpoint is small, and becomes the fallback when the log before it is discarded.
+        checkpointer.request(0);
+        checkpointer.poll();
+        started().run();
+        Awaitility.await().until(() -> !group.status().checkpoints().isEmpty());
+        cluster.store(0).put(key, Bytes.utf8("small"));
+        Awaitility.await()
+                .until(() -> group.status().appliedIndex()
+                        > group.status().checkpoints().get(0).index());
+
+        reclaimer.update(Map.of(0, group), TimeUnit.SECONDS.toNanos(1));
+        reclaimer.update(Map.of(0, group), TimeUnit.SECONDS.toNanos(7));
+        assertThat(reclaimer.next(group)).isEqualTo(SpaceReclaimer.Step.INDEPENDENT_CHECKPOINT);
     }
 }
