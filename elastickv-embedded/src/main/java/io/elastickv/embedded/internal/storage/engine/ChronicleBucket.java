@@ -9,7 +9,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import net.openhft.chronicle.bytes.RandomDataInput;
+import net.openhft.chronicle.core.Memory;
+import net.openhft.chronicle.core.OS;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -230,8 +231,8 @@ final class ChronicleBucket implements Bucket {
         byte[] value = new byte[large.info().valueLength()];
         for (int at = 0; at < value.length; at += pieceBytes) {
             int offset = at;
-            Integer read = pieces.read(reference(large.largeId(), at), (in, start, size) -> {
-                ChronicleGeneration.copy(in, start, value, offset, Math.min(size, value.length - offset));
+            Integer read = pieces.read(reference(large.largeId(), at), (address, size) -> {
+                ChronicleGeneration.copy(address, value, offset, Math.min(size, value.length - offset));
                 return size;
             });
             if (read == null) {
@@ -285,14 +286,15 @@ final class ChronicleBucket implements Bucket {
         return bytes;
     }
 
-    private static Header readHeader(RandomDataInput in, long offset, int size) {
-        int flags = in.readByte(offset);
+    private static Header readHeader(long address, int size) {
+        Memory in = OS.memory();
+        int flags = in.readByte(address);
         boolean expires = (flags & HAS_EXPIRY) != 0;
         boolean large = (flags & IS_LARGE) != 0;
-        long body = offset + headerBytes(expires);
+        long body = address + headerBytes(expires);
         EntryInfo info = new EntryInfo(
-                in.readLong(offset + VERSION_OFFSET),
-                expires ? in.readLong(offset + EXPIRY_OFFSET) : 0,
+                in.readLong(address + VERSION_OFFSET),
+                expires ? in.readLong(address + EXPIRY_OFFSET) : 0,
                 large ? in.readInt(body + Long.BYTES) : size - headerBytes(expires));
         return new Header(info, large ? in.readLong(body) : 0);
     }

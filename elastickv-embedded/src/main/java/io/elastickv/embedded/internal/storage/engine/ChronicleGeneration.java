@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.storage.engine;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
-import net.openhft.chronicle.bytes.RandomDataInput;
 import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.hash.Data;
+import net.openhft.chronicle.hash.serialization.impl.ByteArrayDataAccess;
 import net.openhft.chronicle.map.ChronicleMap;
 import net.openhft.chronicle.map.ChronicleMapBuilder;
 import net.openhft.chronicle.map.ExternalMapQueryContext;
@@ -27,8 +27,8 @@ final class ChronicleGeneration {
     /** Reads a value in place. */
     @FunctionalInterface
     interface Reader<R> {
-        /** Reads {@code size} bytes at {@code offset}. Must not keep a reference to {@code in}. */
-        R read(RandomDataInput in, long offset, int size);
+        /** Reads {@code size} bytes of native memory. The address is valid only during the call. */
+        R read(long address, int size);
     }
 
     /** The map may grow to this multiple of its capacity. This is a safety reserve; see {@link #isFull}. */
@@ -74,6 +74,9 @@ final class ChronicleGeneration {
     /** Whether the map has used up half of its extra tiers. Asking the map before each write would be too slow. */
     private boolean fewTiersLeft;
 
+    /** Whether the last write replaced a value with one of the same length, so that the next probably does too. */
+    private boolean overwriting;
+
     // The position of nextKey().
     private int nextSegment;
     private final Queue<byte[]> listedKeys = new ArrayDeque<>(0);
@@ -96,6 +99,7 @@ final class ChronicleGeneration {
         long minBytes = segments * Math.max(MIN_TIER_BYTES, 4L * maxEntryBytes);
         return ChronicleMapBuilder.of(byte[].class, byte[].class)
                 .name("elastickv")
+                .valueReaderAndDataAccess(new ChronicleValueReader(), new ByteArrayDataAccess())
                 .entries(Math.max(size.entries(), size.entriesIn(minBytes) + 1))
                 .averageKeySize(size.keyBytes())
                 .averageValueSize(size.valueBytes())
@@ -112,29 +116,41 @@ final class ChronicleGeneration {
 
     /** Returns the result of {@code reader} for the key's value, or null if there is no such key. */
     <R> @Nullable R read(byte[] key, Reader<R> reader) {
-        try (ExternalMapQueryContext<byte[], byte[], ?> context = map.queryContext(key)) {
-            MapEntry<byte[], byte[]> entry = context.entry();
-            return entry == null ? null : read(entry.value(), reader);
-        }
+        byte[] location = locate(key);
+        return location == null
+                ? null
+                : reader.read(ChronicleValueReader.address(location), ChronicleValueReader.size(location));
     }
 
-    /** Returns a copy of the key's value, or null if there is no such key. This is faster than {@link #read}. */
+    private byte @Nullable [] locate(byte[] key) {
+        return map.getUsing(key, ChronicleValueReader.newLocation());
+    }
+
+    /** Returns a copy of the key's value, or null if there is no such key. */
     byte @Nullable [] get(byte[] key) {
         return map.get(key);
     }
 
     /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */
     <R> @Nullable R write(byte[] key, byte[] value, Reader<R> reader) {
+        byte[] location = overwriting ? locate(key) : null;
+        if (location != null && ChronicleValueReader.size(location) == value.length) {
+            return overwrite(ChronicleValueReader.address(location), value, reader);
+        }
+        return writeInContext(key, value, reader);
+    }
+
+    private <R> @Nullable R writeInContext(byte[] key, byte[] value, Reader<R> reader) {
         R old = null;
         try (ExternalMapQueryContext<byte[], byte[], ?> context = map.queryContext(key)) {
             context.writeLock().lock();
             MapEntry<byte[], byte[]> entry = context.entry();
+            overwriting = entry != null && entry.value().size() == value.length;
             if (entry != null) {
-                old = read(entry.value(), reader);
-                if (entry.value().size() == value.length) {
-                    overwrite(entry.value(), value);
-                    return old;
+                if (overwriting) {
+                    return overwrite(addressOf(entry.value()), value, reader);
                 }
+                old = read(entry.value(), reader);
                 valueBytes -= entry.value().size();
                 entry.doReplaceValue(context.wrapValueAsData(value));
             } else {
@@ -158,11 +174,16 @@ final class ChronicleGeneration {
         return old;
     }
 
-    /** Replaces a value of the same length in place. This is safe because the map stores no checksums. */
-    private static void overwrite(Data<byte[]> stored, byte[] value) {
+    /**
+     * Replaces a value of the same length in place, and returns the result of {@code reader} for the old value. This is
+     * safe because the map stores no checksums and no read runs at the same time.
+     */
+    private static <R> R overwrite(long address, byte[] value, Reader<R> reader) {
+        R old = reader.read(address, value.length);
         if (value.length > 0) {
-            OS.memory().writeBytes(stored.bytes().addressForRead(stored.offset()), value, 0, value.length);
+            OS.memory().writeBytes(address, value, 0, value.length);
         }
+        return old;
     }
 
     /** Removes an entry. Returns the result of {@code reader} for the removed value, or null if there was none. */
@@ -183,7 +204,11 @@ final class ChronicleGeneration {
     }
 
     private static <R> R read(Data<byte[]> data, Reader<R> reader) {
-        return reader.read(data.bytes(), data.offset(), (int) data.size());
+        return reader.read(addressOf(data), (int) data.size());
+    }
+
+    private static long addressOf(Data<byte[]> data) {
+        return data.size() == 0 ? 0 : data.bytes().addressForRead(data.offset());
     }
 
     /**
@@ -241,16 +266,16 @@ final class ChronicleGeneration {
     }
 
     /** A {@link Reader} that returns a copy of the bytes. */
-    static byte[] copyOf(RandomDataInput in, long offset, int size) {
+    static byte[] copyOf(long address, int size) {
         byte[] bytes = new byte[size];
-        copy(in, offset, bytes, 0, size);
+        copy(address, bytes, 0, size);
         return bytes;
     }
 
     /** Copies {@code length} bytes from a map to an array. */
-    static void copy(RandomDataInput in, long from, byte[] to, int at, int length) {
+    static void copy(long address, byte[] to, int at, int length) {
         if (length > 0) {
-            OS.memory().readBytes(in.addressForRead(from), to, at, length);
+            OS.memory().readBytes(address, to, at, length);
         }
     }
 }

@@ -251,7 +251,7 @@ final class ChronicleTable {
     }
 
     /** A {@link Reader} that returns the length of the value. */
-    static Integer sizeOf(Object in, long offset, int size) {
+    static Integer sizeOf(long address, int size) {
         return size;
     }
 

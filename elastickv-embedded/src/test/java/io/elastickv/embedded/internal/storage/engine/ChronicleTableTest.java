@@ -62,6 +62,19 @@ class ChronicleTableTest {
         assertContents(1_000);
     }
 
+    @Test
+    void overwritesOfEqualLengthMixWithOtherWrites() {
+        // Most writes keep the length, so each kind of write follows an overwrite in place, also during a resize.
+        for (int i = 0; i < 60_000; i++) {
+            int key = random.nextInt(1 + i / 10);
+            write(key, random.nextInt(10) == 0 ? random.nextInt(3) * 50 : key % 3 * 50);
+            if (i % 500 == 0) {
+                table.moveEntries();
+            }
+        }
+        assertContents(6_001);
+    }
+
     private void write(int key, int length) {
         byte[] value = new byte[length];
         random.nextBytes(value);
