@@ -96,7 +96,11 @@ final class Feed {
 
     /** Returns the position that separates all past changes from all future changes. */
     ChangePosition head() {
-        return histories.values().stream().map(History::head).reduce(ChangePosition.NOW, ChangePosition::max);
+        ChangePosition head = ChangePosition.NOW;
+        for (History history : histories.values()) {
+            head = head.max(history.head());
+        }
+        return head;
     }
 
     /**

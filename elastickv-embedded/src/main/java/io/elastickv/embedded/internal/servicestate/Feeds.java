@@ -301,8 +301,12 @@ public final class Feeds {
     }
 
     private void append(History history, KeyChange change) {
+        boolean wasBuffering = history.hasBufferedChanges();
         update(history, () -> history.append(change));
-        if (history.hasBufferedChanges() && buffering.add(history) && buffering.size() > MAX_BUFFERING_HISTORIES) {
+        if (!wasBuffering
+                && history.hasBufferedChanges()
+                && buffering.add(history)
+                && buffering.size() > MAX_BUFFERING_HISTORIES) {
             History eldest = buffering.iterator().next();
             update(eldest, eldest::flush);
             buffering.remove(eldest);

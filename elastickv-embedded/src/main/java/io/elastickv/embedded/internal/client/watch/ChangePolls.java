@@ -4,12 +4,10 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.BlockWatchCommand;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.HistoryCommand;
-import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
@@ -40,20 +38,6 @@ public final class ChangePolls {
     private static final Logger LOG = LoggerFactory.getLogger(ChangePolls.class);
 
     static final long RETRY_NANOS = 100_000_000L;
-
-    /** The number of changes in one response from which a watch counts as busy. */
-    private static final int BUSY_CHANGES = 8;
-
-    /** A busy watch pauses for this time per change in the last response, up to {@link #MAX_PAUSE_NANOS}. */
-    private static final long PAUSE_PER_CHANGE_NANOS = 1_000_000L;
-
-    private static final long MAX_PAUSE_NANOS = 25_000_000L;
-
-    /**
-     * The size of a response from which a watch polls again at once. This is half the size at which a shard cuts a
-     * response short, measured as the shard measures its history.
-     */
-    private static final long CATCH_UP_BYTES = 128 << 10;
 
     /**
      * The timeout of a poll. A shard delays its response for up to a second while it waits for changes, so polls cannot
@@ -181,25 +165,6 @@ public final class ChangePolls {
         CompletableFuture<Boolean> paused = new CompletableFuture<>();
         store.after(RETRY_NANOS, () -> paused.complete(true));
         return paused;
-    }
-
-    /**
-     * Returns the time to wait after a response before the next poll. A poll costs as much as several writes, so a busy
-     * watch lets changes accumulate. A quiet watch and a watch that has to catch up poll again at once.
-     */
-    static long pauseAfter(Changes response) {
-        int changes = 0;
-        long bytes = 0;
-        for (Changes.Part part : response.parts()) {
-            for (KeyChange change : part.changes()) {
-                changes++;
-                bytes += StateProgress.ENTRY_OVERHEAD_BYTES + ByteWriter.sizeOf(change);
-                if (bytes >= CATCH_UP_BYTES) {
-                    return 0;
-                }
-            }
-        }
-        return changes >= BUSY_CHANGES ? Math.min(MAX_PAUSE_NANOS, changes * PAUSE_PER_CHANGE_NANOS) : 0;
     }
 
     /** Starts a poll after the given pause, or adds the receiver to an equal poll that is already in progress. */

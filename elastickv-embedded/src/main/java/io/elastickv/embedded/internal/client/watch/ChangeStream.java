@@ -108,15 +108,17 @@ final class ChangeStream<K, V> {
         List<CursorRange> watched = cursor.ranges();
         int first = Math.max(from, watched.get(0).first());
         int last = Math.min(to, watched.get(watched.size() - 1).last());
-        polls.store().byOwner(first, last).forEach(slots -> poll(slots.first(), slots.last(), false, 0));
+        polls.store()
+                .byOwner(first, last)
+                .forEach(slots -> poll(slots.first(), slots.last(), false, new PollPace(), 0));
     }
 
-    private void poll(int first, int last, boolean large, long pauseNanos) {
+    private void poll(int first, int last, boolean large, PollPace pace, long pauseNanos) {
         Object requested = generation;
         long requestedNanos = polls.store().nanoTime() + pauseNanos;
         BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
         Consumer<Changes> onResponse =
-                answer -> submit(requested, () -> onResponse(answer, first, last, requestedNanos));
+                answer -> submit(requested, () -> onResponse(answer, first, last, pace, requestedNanos));
         polls.poll(
                 watch,
                 new SlotQuery.Changes(keys, cursor.within(first, last), large),
@@ -128,7 +130,7 @@ final class ChangeStream<K, V> {
         delivery.submit(() -> delivery.fail(failure));
     }
 
-    private void onResponse(Changes answer, int first, int last, long requestedNanos) {
+    private void onResponse(Changes answer, int first, int last, PollPace pace, long requestedNanos) {
         if (answer.status() == Changes.Status.TOO_OLD || isCursorOfAnotherCluster()) {
             reset();
             return;
@@ -155,7 +157,8 @@ final class ChangeStream<K, V> {
                             first,
                             reached,
                             polls.store().nanoTime() - arrivedNanos < arrivedNanos - requestedNanos,
-                            ChangePolls.pauseAfter(answer));
+                            pace,
+                            pace.pauseAfter(answer, arrivedNanos));
                 }
                 deliverSyncedIfComplete();
             });

@@ -1,0 +1,60 @@
+package io.elastickv.embedded.internal.client.watch;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.KeyChange;
+import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
+
+/**
+ * Decides how long a watch waits between two polls of one shard. A poll costs as much as several writes, so a busy
+ * watch lets changes accumulate. A quiet watch and a watch that has to catch up poll again at once. Not thread-safe.
+ */
+final class PollPace {
+
+    /**
+     * A watch is busy once its responses within {@link #WINDOW_NANOS} have had this many changes, not counting the
+     * first change of each response. An application that writes a key and waits for the event is thus never delayed.
+     */
+    private static final int BUSY_SURPLUS = 7;
+
+    private static final long WINDOW_NANOS = 10_000_000L;
+
+    /** A busy watch pauses for this time per change, up to {@link #MAX_PAUSE_NANOS}. */
+    private static final long PAUSE_PER_CHANGE_NANOS = 1_000_000L;
+
+    private static final long MAX_PAUSE_NANOS = 25_000_000L;
+
+    /**
+     * The size of a response from which a watch polls again at once. This is half the size at which a shard cuts a
+     * response short, measured as the shard measures its history.
+     */
+    private static final long CATCH_UP_BYTES = 128 << 10;
+
+    private long windowStartNanos;
+    private int surplus;
+
+    /** Returns the time to wait before the next poll, in nanoseconds. */
+    long pauseAfter(Changes response, long nowNanos) {
+        int changes = 0;
+        long bytes = 0;
+        for (Changes.Part part : response.parts()) {
+            for (KeyChange change : part.changes()) {
+                changes++;
+                bytes += StateProgress.ENTRY_OVERHEAD_BYTES + ByteWriter.sizeOf(change);
+                if (bytes >= CATCH_UP_BYTES) {
+                    return 0;
+                }
+            }
+        }
+        if (surplus == 0 || nowNanos - windowStartNanos > WINDOW_NANOS) {
+            windowStartNanos = nowNanos;
+            surplus = 0;
+        }
+        surplus += Math.max(0, changes - 1);
+        if (surplus < BUSY_SURPLUS) {
+            return 0;
+        }
+        long pauseNanos = Math.min(MAX_PAUSE_NANOS, (surplus + 1) * PAUSE_PER_CHANGE_NANOS);
+        surplus = 0;
+        return pauseNanos;
+    }
+}
