@@ -226,4 +226,42 @@ public interface ClusterAdmin {
     default int forceRelease(String name, Duration timeout) {
         throw new UnsupportedOperationException("this implementation does not support forceRelease");
     }
+
+    /**
+     * Lists the maps that have entries, including the maps in which caches and sessions are stored. The shards are read
+     * one after another, so the list is not a consistent snapshot. The cost depends on the number of maps and shards,
+     * but not on the number of entries.
+     *
+     * @param timeout the maximum time to wait
+     * @return the maps, ordered by name
+     * @throws UnavailableException if a shard did not answer in time, or if some nodes run a release without this
+     *     method
+     */
+    default List<MapInfo> maps(Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support maps");
+    }
+
+    /**
+     * Lists the watched keys, prefixes and maps. A watch stays in the list for 15 minutes after its last subscriber has
+     * left, because the cluster keeps recording its changes so that a subscriber can resume.
+     *
+     * @param timeout the maximum time to wait
+     * @return the watches, ordered by their keys in the store
+     * @throws UnavailableException if a shard did not answer in time, or if some nodes run a release without this
+     *     method
+     */
+    default List<WatchInfo> watches(Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support watches");
+    }
+
+    /**
+     * Asks the nodes that store data how much memory they use. This method works without a majority. A node that does
+     * not answer in time, or that runs a release without this method, is left out.
+     *
+     * @param timeout the maximum time to wait
+     * @return one element for each node that has answered, ordered by node name
+     */
+    default List<MemoryInfo> memory(Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support memory");
+    }
 }
