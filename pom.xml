@@ -43,6 +43,7 @@
         <module>elastickv-redis-adapter</module>
         <module>elastickv-jgroups-raft</module>
         <module>integrations</module>
+        <module>elastickv-cli</module>
         <module>samples</module>
         <module>benchmarks</module>
     </modules>

@@ -18,13 +18,17 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples</module.name>
-        <maven.deploy.skip>true</maven.deploy.skip>
     </properties>
 
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-cli</artifactId>
+            <version>${project.version}</version>
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
@@ -42,10 +46,6 @@
         <dependency>
             <groupId>info.picocli</groupId>
             <artifactId>picocli</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>org.jline</groupId>
-            <artifactId>jline</artifactId>
         </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>

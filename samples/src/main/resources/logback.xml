@@ -6,7 +6,7 @@
             <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n</pattern>
         </encoder>
     </appender>
-    <!-- The demo logs at INFO and the client at WARN. For more detail, run either with -Delastickv.log=DEBUG. -->
+    <!-- For more detail, run the demo with -Delastickv.log=DEBUG. -->
     <logger name="io.elastickv" level="${elastickv.log:-INFO}"/>
     <root level="WARN">
         <appender-ref ref="STDERR"/>

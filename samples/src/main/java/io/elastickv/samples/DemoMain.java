@@ -1,5 +1,8 @@
 package io.elastickv.samples;
 
+import io.elastickv.cli.internal.CommandLines;
+import io.elastickv.cli.internal.ExitCode;
+import io.elastickv.cli.internal.Versions;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;

@@ -1,5 +1,6 @@
 package io.elastickv.samples;
 
+import io.elastickv.cli.internal.SecurityOptions;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;

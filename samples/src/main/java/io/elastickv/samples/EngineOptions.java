@@ -1,5 +1,6 @@
 package io.elastickv.samples;
 
+import io.elastickv.cli.internal.Engine;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.jgroupsraft.JGroupsRaft;
 import java.util.List;
@@ -8,11 +9,6 @@ import picocli.CommandLine.Option;
 
 /** The demo's options that select the replication engine. */
 final class EngineOptions {
-
-    enum Engine {
-        BUILT_IN,
-        JGROUPS_RAFT
-    }
 
     @Option(
             names = "--engine",

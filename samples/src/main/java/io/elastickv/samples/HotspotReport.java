@@ -3,6 +3,7 @@ package io.elastickv.samples;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.OperationInfo;
+import io.elastickv.cli.internal.HeatHistory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

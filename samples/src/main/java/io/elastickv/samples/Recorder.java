@@ -5,6 +5,7 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.cli.internal.HeatHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

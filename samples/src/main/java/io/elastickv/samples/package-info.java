@@ -1,8 +1,4 @@
-/**
- * A demo cluster and a command-line client. Each is an executable jar and an example of how to use the library.
- *
- * <p>Large because each command of the two programs has its own class.
- */
+/** A demo cluster, which is an executable jar and an example of how to use the library. */
 @NullMarked
 package io.elastickv.samples;
 

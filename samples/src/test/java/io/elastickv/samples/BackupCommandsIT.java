@@ -2,6 +2,7 @@ package io.elastickv.samples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.cli.internal.ExitCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

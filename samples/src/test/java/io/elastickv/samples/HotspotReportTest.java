@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
+import io.elastickv.cli.internal.HeatHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

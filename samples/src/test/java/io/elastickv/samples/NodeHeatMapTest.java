@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.OperationInfo.Kind;
 import io.elastickv.api.OperationInfo.Outcome;
+import io.elastickv.cli.internal.HeatHistory;
 import java.io.StringReader;
 import java.time.Instant;
 import java.util.List;

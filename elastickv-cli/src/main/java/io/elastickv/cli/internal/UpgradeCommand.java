@@ -1,0 +1,45 @@
+package io.elastickv.cli.internal;
+
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.UpgradeStatus;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Shows the cluster version, and holds or resumes the activation of a newer version. */
+@Command(
+        name = "upgrade",
+        mixinStandardHelpOptions = true,
+        description = "Prints the versions of the cluster and its nodes. hold prevents the activation of a "
+                + "newer cluster version, so that updated nodes can still be rolled back. resume allows the"
+                + " activation again.")
+final class UpgradeCommand implements Callable<Integer> {
+    enum Action {
+        STATUS,
+        HOLD,
+        RESUME
+    }
+
+    private final ClientSession session;
+
+    @Parameters(arity = "0..1", paramLabel = "status|hold|resume", defaultValue = "status")
+    private Action action = Action.STATUS;
+
+    UpgradeCommand(ClientSession session) {
+        this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+        ClusterAdmin admin = session.admin();
+        if (action == Action.HOLD) {
+            admin.holdUpgrade(session.timeout());
+        } else if (action == Action.RESUME) {
+            admin.resumeUpgrade(session.timeout());
+        }
+        UpgradeStatus status = admin.upgradeStatus(session.timeout());
+        session.out().println("cluster version " + status.activeVersion() + (status.held() ? ", held" : ""));
+        status.nodeVersions().forEach((node, version) -> session.out().println(node + " is ready for " + version));
+        return ExitCode.OK;
+    }
+}
