@@ -7,6 +7,7 @@ import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.Wrapper;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.util.Arrays;
@@ -173,7 +174,7 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
      * @throws io.elastickv.api.InvalidRequestException if the range does not lie within one partition
      */
     public static <K, V> StoreRange<K, V> inOnePartition(KeyRange<K, V> range) {
-        if (!(Objects.requireNonNull(range, "range") instanceof StoreRange<K, V> own)) {
+        if (!(Wrapper.unwrap(Objects.requireNonNull(range, "range")) instanceof StoreRange<K, V> own)) {
             throw new IllegalArgumentException(
                     "the range was not created by an Elastickv node; pass a range obtained from a map or the store");
         }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.internal.Wrapper;
 import io.elastickv.embedded.internal.client.Store;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,7 +12,7 @@ public interface TransactionalMap<K, V> extends DistributedMap<K, V> {
 
     /** Returns the map as this interface, or throws if a node did not create the map. */
     static <K, V> TransactionalMap<K, V> of(DistributedMap<K, V> map) {
-        if (map instanceof TransactionalMap<K, V> own) {
+        if (Wrapper.unwrap(map) instanceof TransactionalMap<K, V> own) {
             return own;
         }
         throw new IllegalArgumentException(

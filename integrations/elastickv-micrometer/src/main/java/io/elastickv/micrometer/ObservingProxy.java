@@ -1,0 +1,176 @@
+package io.elastickv.micrometer;
+
+import io.elastickv.api.AsyncDistributedMap;
+import io.elastickv.api.AsyncKeyRange;
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.AsyncSlotView;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Functions;
+import io.elastickv.api.KeyRange;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.NearCache;
+import io.elastickv.api.PartitionedMap;
+import io.elastickv.api.SlotView;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.Watch;
+import io.elastickv.api.internal.Wrapper;
+import io.micrometer.observation.ObservationRegistry;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Set;
+import java.util.Spliterator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards the methods of an API interface, and records an {@link ObservedCall} for each method that sends requests.
+ * Views that the methods return are wrapped too.
+ *
+ * @param prefix precedes the name of the method in the tag {@code operation}
+ * @param map the name of the map to which the target belongs, or null if the target belongs to the store
+ */
+record ObservingProxy(
+        Object target,
+        ObservationRegistry registry,
+        MapTags tags,
+        String prefix,
+        @Nullable String map) implements InvocationHandler {
+
+    /** The types of the views that are observed, with the prefixes of their operations. */
+    private static final Map<Class<?>, String> VIEWS = Map.ofEntries(
+            Map.entry(KeyValueStore.class, ""),
+            Map.entry(AsyncKeyValueStore.class, ""),
+            Map.entry(DistributedMap.class, ""),
+            Map.entry(AsyncDistributedMap.class, ""),
+            Map.entry(PartitionedMap.class, ""),
+            Map.entry(ConcurrentMap.class, "asMap."),
+            Map.entry(SlotView.class, "slot."),
+            Map.entry(AsyncSlotView.class, "slot."),
+            Map.entry(KeyRange.class, "range."),
+            Map.entry(AsyncKeyRange.class, "range."),
+            Map.entry(Functions.class, "function."));
+
+    /** The results that send their requests later, at a pace that the caller determines. */
+    private static final Set<Class<?>> LAZY_RESULTS = Set.of(
+            Iterable.class,
+            Iterator.class,
+            Spliterator.class,
+            Stream.class,
+            Set.class,
+            Collection.class,
+            Watch.class,
+            NearCache.class);
+
+    private static final Set<String> LOCAL_METHODS = Set.of("name", "storeKey", "register", "registerTransaction");
+
+    /** Returns an observed view of a node or store, or the argument if it already reports to the registry. */
+    static <T> T observe(Class<T> type, T target, ObservationRegistry registry) {
+        boolean isObserved = Proxy.isProxyClass(target.getClass())
+                && Proxy.getInvocationHandler(target) instanceof ObservingProxy handler
+                && handler.registry.equals(registry);
+        return isObserved ? target : create(type, new ObservingProxy(target, registry, new MapTags(), "", null));
+    }
+
+    private static <T> T create(Class<T> type, ObservingProxy handler) {
+        return type.cast(
+                Proxy.newProxyInstance(Wrapper.class.getClassLoader(), new Class<?>[] {type, Wrapper.class}, handler));
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        Class<?> declaring = method.getDeclaringClass();
+        Class<?> returned = method.getReturnType();
+        if (declaring == Wrapper.class) {
+            return target;
+        }
+        if (declaring == Object.class) {
+            boolean comparesIdentity = method.getName().equals("equals") && !(proxy instanceof Map);
+            return comparesIdentity ? proxy == arguments[0] : forward(target, method, arguments);
+        }
+        String viewPrefix = VIEWS.get(returned);
+        if (viewPrefix != null) {
+            Object view = forward(target, method, arguments);
+            String name = view instanceof DistributedMap<?, ?> named ? named.name() : map;
+            return create(returned, new ObservingProxy(view, registry, tags, viewPrefix, name));
+        }
+        if (returned == Iterable.class && declaring == KeyValueStore.class) {
+            // Run the default keys() method on the proxy, so that the scan of each page is observed.
+            return InvocationHandler.invokeDefault(proxy, method, arguments);
+        }
+        if (proxy instanceof ElastickvNode
+                || declaring == Iterable.class
+                || LAZY_RESULTS.contains(returned)
+                || LOCAL_METHODS.contains(method.getName())) {
+            return forward(target, method, arguments);
+        }
+        return observeCall(method, arguments);
+    }
+
+    private @Nullable Object observeCall(Method method, Object[] arguments) throws Throwable {
+        ObservedCall call = new ObservedCall(registry, tags, prefix + method.getName());
+        Object result;
+        try {
+            if (map != null) {
+                call.usesMap(map);
+            } else {
+                call.usesStore();
+                findMaps(call, method, arguments);
+            }
+            result = forward(target, method, arguments);
+        } catch (Throwable e) {
+            call.end(e);
+            throw e;
+        }
+        if (method.getReturnType() == CompletableFuture.class) {
+            return call.endWith((CompletableFuture<?>) result);
+        }
+        call.end(null);
+        return result;
+    }
+
+    /** Reports the maps that a call on the store uses. Replaces the body of a transaction in {@code arguments}. */
+    private void findMaps(ObservedCall call, Method method, Object[] arguments) {
+        int count = method.getParameterCount();
+        if (count == 0) {
+            return;
+        }
+        // The keys are the first argument, except that the name of a function precedes them.
+        call.usesMapsOf(arguments[target instanceof Functions && count > 1 ? 1 : 0]);
+        if (method.getName().equals("transact") && arguments[count - 1] instanceof Function<?, ?> function) {
+            @SuppressWarnings("unchecked")
+            Function<Transaction, ?> body = (Function<Transaction, ?>) function;
+            arguments[count - 1] = body.compose((Transaction transaction) -> reportingMaps(transaction, call));
+        }
+    }
+
+    private static Transaction reportingMaps(Transaction transaction, ObservedCall call) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            if (method.getName().equals("equals")) {
+                return proxy == arguments[0];
+            }
+            if (arguments != null) {
+                call.usesMapsOf(arguments[0]);
+            }
+            return forward(transaction, method, arguments);
+        };
+        return (Transaction)
+                Proxy.newProxyInstance(Transaction.class.getClassLoader(), new Class<?>[] {Transaction.class}, handler);
+    }
+
+    private static Object forward(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
+    }
+}
