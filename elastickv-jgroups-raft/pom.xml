@@ -92,6 +92,7 @@
                     </dependenciesToScan>
                     <includes>
                         <include>io/elastickv/jgroupsraft/**/*IT.java</include>
+                        <include>io/elastickv/embedded/AnyPortIT.java</include>
                         <include>io/elastickv/embedded/BackupIT.java</include>
                         <include>io/elastickv/embedded/ClockIT.java</include>
                         <include>io/elastickv/embedded/CoordinationIT.java</include>

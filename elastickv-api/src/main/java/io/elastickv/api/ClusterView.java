@@ -38,6 +38,20 @@ public interface ClusterView {
     String localNode();
 
     /**
+     * Returns the address at which other nodes reach the local node. If the node was started with port 0, the address
+     * contains the port that the node has taken.
+     *
+     * @return the address as {@code host:port}
+     */
+    default String localAddress() {
+        return nodes().stream()
+                .filter(node -> node.name().equals(localNode()))
+                .findFirst()
+                .orElseThrow()
+                .address();
+    }
+
+    /**
      * Returns the local node's current information about the cluster's nodes, shards and settings. Later releases may
      * add information to the returned types.
      *

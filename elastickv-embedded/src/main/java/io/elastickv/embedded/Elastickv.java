@@ -56,7 +56,7 @@ public final class Elastickv {
     public static final int DEFAULT_PORT = 7801;
 
     private @Nullable String name;
-    private final NetworkSettings network = new NetworkSettings();
+    private NetworkSettings network = new NetworkSettings();
     private String zone = "";
     private @Nullable Path dataDirectory;
     private boolean storageless;
@@ -122,7 +122,7 @@ public final class Elastickv {
      * node takes any free port.
      *
      * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
-     * @param port the TCP port; a storage-less node may pass 0 for any free port
+     * @param port the TCP port, or 0 for any free port as described at {@link #port}
      * @return this builder
      */
     public Elastickv address(String host, int port) {
@@ -134,7 +134,14 @@ public final class Elastickv {
     /**
      * Sets only the port of the node's {@link #address}.
      *
-     * @param port the TCP port; a storage-less node may pass 0 for any free port
+     * <p>With port 0, the node takes any free port at every start, and
+     * {@link io.elastickv.api.ClusterView#localAddress} returns the actual address. A data node with port 0 can run
+     * alone, {@linkplain #join(String...) join} a cluster, or use a {@link #discovery}. Such a node cannot have
+     * {@linkplain #seeds(String...) seeds}, because the seeds list the node's own address. After a restart, the node
+     * must be able to find a running member. Only a discovery can therefore reunite a cluster in which all nodes have
+     * restarted with port 0.
+     *
+     * @param port the TCP port, or 0 for any free port
      * @return this builder
      */
     public Elastickv port(int port) {
@@ -631,6 +638,17 @@ public final class Elastickv {
         return this;
     }
 
+    /**
+     * Returns whether this builder has no setting that identifies the node, its data or its cluster. These settings are
+     * the name, the data directory, {@code storageless}, the host, the bind address, {@code seeds}, {@code join} and
+     * the discovery. A framework can call this method to decide whether to apply defaults for development.
+     *
+     * @return true if none of these settings has been made
+     */
+    public boolean isUnconfigured() {
+        return name == null && dataDirectory == null && !storageless && !network.hasAddresses();
+    }
+
     /** Turns off the placement driver, for tests that place the replicas themselves. */
     Elastickv withoutPlacementDriver() {
         return driving(NodeConfig.Driving.OFF);
@@ -652,6 +670,19 @@ public final class Elastickv {
     Elastickv snapshotBytesPerSecond(long bytes) {
         this.snapshotBytesPerSecond = bytes;
         return this;
+    }
+
+    /**
+     * Discards all settings that could connect the node to real data or to a real cluster, and routes the node's
+     * traffic through a filter. The module {@code elastickv-junit} calls this method by reflection, so that the filter
+     * stays out of the public API.
+     */
+    void confineToTest(LinkFilter filter) {
+        network = new NetworkSettings();
+        network.linkFilter = filter;
+        dataDirectory = null;
+        storageless = false;
+        scaling = null;
     }
 
     /** Sets a filter for the traffic between nodes and replaces the wall clock. For tests only. */

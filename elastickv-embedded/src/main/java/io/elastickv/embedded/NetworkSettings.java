@@ -83,18 +83,36 @@ final class NetworkSettings {
                 linkFilter);
     }
 
+    /** Returns whether a host of this node, or a source of other nodes' addresses, has been set. */
+    boolean hasAddresses() {
+        return host != null || bindAddress != null || !seeds.isEmpty() || !join.isEmpty() || discovery != null;
+    }
+
     private PeerAddress address(boolean storageless) {
         String actualHost = host != null ? host : defaultHost();
         SettingChecks.address(actualHost, port);
         int actualPort =
                 port >= 0 ? port : bindAddress != null ? bindAddress.port() : storageless ? 0 : Elastickv.DEFAULT_PORT;
-        if (!storageless && (actualPort == 0 || (bindAddress != null && bindAddress.port() == 0))) {
-            throw new IllegalArgumentException(
-                    "port = 0: a node that stores data needs a fixed port, so that other nodes can reach it");
+        if (!storageless) {
+            checkFreePort(actualPort);
         }
         // If the seed list contains this node's address, possibly written differently, use the form in the list. The
         // other nodes know this node by that form.
         return AddressList.asWritten(seeds, new PeerAddress(actualHost, actualPort));
+    }
+
+    /** Rejects the settings with which other nodes could not find a data node that takes any free port. */
+    private void checkFreePort(int actualPort) {
+        if (actualPort != 0 && bindAddress != null && bindAddress.port() == 0) {
+            throw new IllegalArgumentException("port = " + actualPort + " and bindAddress = " + bindAddress
+                    + ": other nodes cannot reach a node that listens on an arbitrary port;"
+                    + " set both ports to 0, or set both to fixed ports");
+        }
+        if (actualPort == 0 && !seeds.isEmpty()) {
+            throw new IllegalArgumentException("port = 0 and seeds = " + seeds
+                    + ": the seeds list the node's own address, so the node needs a fixed port;"
+                    + " with port 0, start the first node without seeds and the other nodes with join");
+        }
     }
 
     private String defaultHost() {

@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Readiness;
+import io.elastickv.embedded.internal.transport.SimulatedNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

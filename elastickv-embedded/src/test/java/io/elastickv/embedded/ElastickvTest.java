@@ -54,7 +54,7 @@ class ElastickvTest {
         assertRefused(node().address("0.0.0.0", 7801), "host = 0.0.0.0", "at which other nodes reach this node");
         assertRefused(node().address("h", 65_536), "port = 65536");
         assertRefused(node().address("h", -2), "port = -2");
-        assertRefused(node().address("h", 0), "port = 0", "needs a fixed port");
+        assertRefused(node().address("h", 0).seeds("h:1", "i:1"), "port = 0", "needs a fixed port");
         assertThatNullPointerException()
                 .isThrownBy(() -> Elastickv.builder().address(null, 1))
                 .withMessage("host");

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterName the name of the JGroups cluster; nodes with different cluster names do not see each other
  * @param nodeName the node's name, which must be unique in the cluster and at most 255 bytes long in UTF-8
- * @param address the address at which other nodes reach this node; only a storage-less node may use port 0
+ * @param address the address at which other nodes reach this node; port 0 stands for any free port
  * @param bindAddress the address on which this node listens
  * @param seeds the addresses of other nodes; the list may include this node's own address
  * @param discovery returns further addresses of nodes, and may block or throw; null if there is no discovery
@@ -61,11 +61,6 @@ public record ChannelConfig(
         if (nodeName.isBlank() || nameBytes > Frames.MAX_NAME_BYTES) {
             throw new IllegalArgumentException("nodeName '" + nodeName + "' has " + nameBytes
                     + " bytes; allowed are 1 to " + Frames.MAX_NAME_BYTES);
-        }
-        if (address.port() == 0 && !storageless) {
-            throw new IllegalArgumentException("address " + address
-                    + " has port 0: a node that stores data needs a fixed port that other nodes know; only a"
-                    + " storage-less member may use an ephemeral port");
         }
         if (maxMessageBytes < 1 || maxOutboxBytesPerPeer < Frames.FRAME_TARGET_BYTES) {
             throw new IllegalArgumentException("maxOutboxBytesPerPeer is " + maxOutboxBytesPerPeer

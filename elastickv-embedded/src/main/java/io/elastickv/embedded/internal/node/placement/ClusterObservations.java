@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,17 +36,23 @@ final class ClusterObservations implements Observations {
 
     private final String self;
     private final String zone;
-    private final PeerAddress address;
+    private final Supplier<PeerAddress> address;
     private final int maxVersion;
     private final Membership membership;
     private final Router router;
     private final Peers peers;
     private final Reports reports;
 
-    ClusterObservations(NodeConfig config, Membership membership, Router router, Peers peers, Reports reports) {
+    ClusterObservations(
+            NodeConfig config,
+            Supplier<PeerAddress> address,
+            Membership membership,
+            Router router,
+            Peers peers,
+            Reports reports) {
         this.self = config.name();
         this.zone = config.placement().zone();
-        this.address = config.network().address();
+        this.address = address;
         this.maxVersion = config.consensus().maxVersion();
         this.membership = membership;
         this.router = router;
@@ -135,8 +142,9 @@ final class ClusterObservations implements Observations {
 
     private ObservedNode.@Nullable Address movedTo(Member member) {
         NodeStatus status = peers.isUp(member.name()) ? peers.liveStatus(member.name()) : null;
-        PeerAddress now =
-                member.name().equals(self) ? address : status == null ? null : PeerAddress.parse(status.address());
+        PeerAddress now = member.name().equals(self)
+                ? address.get()
+                : status == null ? null : PeerAddress.parse(status.address());
         return now == null || member.isAt(now) ? null : new ObservedNode.Address(now.host(), now.port());
     }
 

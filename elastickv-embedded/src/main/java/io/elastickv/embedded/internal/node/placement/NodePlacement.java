@@ -95,7 +95,7 @@ public final class NodePlacement implements AutoCloseable {
         });
         this.follower = new CatalogFollower(context, self, membership, this::released);
         ClusterObservations observations =
-                new ClusterObservations(config, membership, router, context.peers(), reports);
+                new ClusterObservations(config, channel::localAddress, membership, router, context.peers(), reports);
         PlacementDriver decisions = new PlacementDriver(
                 config.placement()
                         .driving()

@@ -1,7 +1,5 @@
-package io.elastickv.embedded;
+package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.LinkFilter;
-import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -9,10 +7,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Controls which links between the nodes of a {@link LocalCluster} work. Messages on a cut link are dropped without an
- * error, as on a network that loses packets. This class is thread-safe.
+ * Controls which links between the nodes of a test cluster work. Messages on a cut link are dropped without an error,
+ * as on a network that loses packets. This class is thread-safe.
  */
-final class SimulatedNetwork implements LinkFilter {
+public final class SimulatedNetwork implements LinkFilter {
 
     private record Direction(String from, String to) {}
 
@@ -31,16 +29,17 @@ final class SimulatedNetwork implements LinkFilter {
         if (allOpen) {
             return true;
         }
-        String source = names.get(from);
-        String target = names.get(to);
-        if (source == null || target == null || source.equals(target)) {
+        // A node that does not use this filter has no name here, but cannot reach a killed node either.
+        String source = names.getOrDefault(from, "");
+        String target = names.getOrDefault(to, "");
+        if (source.equals(target)) {
             return true;
         }
         return !dead.contains(source) && !dead.contains(target) && !cut.contains(new Direction(source, target));
     }
 
     /** Allows messages only between nodes of the same group. Replaces all earlier cuts. */
-    synchronized void partition(List<Set<String>> groups) {
+    public synchronized void partition(List<Set<String>> groups) {
         Set<Direction> cuts = new HashSet<>();
         for (Set<String> one : groups) {
             for (Set<String> other : groups) {
@@ -53,25 +52,25 @@ final class SimulatedNetwork implements LinkFilter {
     }
 
     /** Drops all messages from one node to another. The opposite direction is unchanged. */
-    synchronized void cutOneWay(String from, String to) {
+    public synchronized void cutOneWay(String from, String to) {
         Set<Direction> cuts = new HashSet<>(cut);
         cuts.add(new Direction(from, to));
         replace(cuts);
     }
 
     /** Restores all links, except the links of killed nodes. */
-    synchronized void heal() {
+    public synchronized void heal() {
         replace(Set.of());
     }
 
     /** Simulates the end of a node's process by dropping all of the node's messages. */
-    synchronized void kill(String node) {
+    public synchronized void kill(String node) {
         dead.add(node);
         replace(cut);
     }
 
     /** Simulates the restart of a killed node's process. */
-    synchronized void revive(String node) {
+    public synchronized void revive(String node) {
         dead.remove(node);
         replace(cut);
     }
