@@ -48,6 +48,11 @@
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-status</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-codecs</artifactId>
                 <version>${project.version}</version>
             </dependency>

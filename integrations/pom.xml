@@ -28,5 +28,6 @@
         <module>elastickv-spring-cache</module>
         <module>elastickv-spring-integration</module>
         <module>elastickv-spring-session</module>
+        <module>elastickv-status</module>
     </modules>
 </project>

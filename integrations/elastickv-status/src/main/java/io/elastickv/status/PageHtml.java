@@ -1,0 +1,40 @@
+package io.elastickv.status;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.status.internal.Assets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+
+/**
+ * The HTML of the status page, which is assembled when it is first needed. The HTML contains no data. The page's script
+ * requests the data and inserts it as text.
+ */
+final class PageHtml {
+
+    private static final String STYLE = Assets.style();
+    private static final String SCRIPT = Assets.charts() + Assets.read(PageHtml.class, "status.js");
+
+    /** Allows only the page's own script and style sheet, and forbids the script to turn strings into markup. */
+    static final String POLICY = "default-src 'none'; script-src " + hash(SCRIPT) + "; style-src " + hash(STYLE)
+            + "; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'"
+            + "; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    /** The policy is part of the document, because an Actuator endpoint cannot set response headers. */
+    static final String HTML = Assets.read(PageHtml.class, "status.html")
+            .replace("/*POLICY*/", POLICY)
+            .replace("/*STYLE*/", STYLE)
+            .replace("/*SCRIPT*/", SCRIPT);
+
+    private PageHtml() {}
+
+    private static String hash(String source) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(source.getBytes(UTF_8));
+            return "'sha256-" + Base64.getEncoder().encodeToString(digest) + "'";
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("Every Java platform supports SHA-256.", e);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package io.elastickv.status;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterLoads;
+import io.elastickv.api.ClusterStatus;
+import io.elastickv.api.HotKeyInfo;
+import io.elastickv.api.LockHolder;
+import io.elastickv.api.LockInfo;
+import io.elastickv.api.MapInfo;
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.NodeLoadInfo;
+import io.elastickv.api.OperationInfo;
+import io.elastickv.api.ShardLoadInfo;
+import io.elastickv.api.SlotRange;
+import io.elastickv.status.internal.Json;
+import io.elastickv.status.internal.OperationJson;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Writes the members of the JSON objects that the status page displays. Long lists are truncated. */
+final class StatusJson {
+
+    private static final int MAX_ROWS = 100;
+    private static final int MAX_OPERATIONS = 50;
+    private static final int MAX_HOLDERS = 5;
+    private static final int MAX_HOT_KEYS = 3;
+    private static final int MAX_KEY_BYTES = 120;
+
+    private StatusJson() {}
+
+    static void cluster(Json json, ClusterStatus status, List<OperationInfo> operations) {
+        json.name("id").text(status.clusterId());
+        json.name("replicationFactor").number(status.replicationFactor());
+        json.name("automation").text(status.automation().name());
+        objects(json, "nodes", status.nodes(), node -> {
+            json.name("name").text(node.name());
+            json.name("address").text(node.address());
+            json.name("zone").text(node.zone());
+            json.name("member").bool(node.member());
+            json.name("state").text(node.state().name());
+            json.name("lifecycle").text(node.lifecycle().name());
+        });
+        objects(json, "shards", status.shards(), shard -> {
+            json.name("id").number(shard.id());
+            json.name("state").text(shard.state().name());
+            shard.leader().ifPresent(leader -> json.name("leader").text(leader));
+            json.name("replicas").array();
+            shard.replicas().forEach(json::text);
+            json.end().name("slots").array();
+            for (SlotRange range : shard.slots()) {
+                json.array().number(range.first()).number(range.last()).end();
+            }
+            json.end();
+        });
+        json.name("operations").array();
+        operations.stream()
+                .sorted(Comparator.comparing(OperationInfo::isRunning)
+                        .thenComparingLong(OperationInfo::id)
+                        .reversed())
+                .limit(MAX_OPERATIONS)
+                .forEach(operation -> OperationJson.write(json, operation));
+        json.end();
+    }
+
+    static void loads(Json json, ClusterLoads loads) {
+        objects(json, "nodes", loads.nodes(), (NodeLoadInfo node) -> {
+            json.name("name").text(node.node());
+            json.name("reads").decimal(node.readsPerSecond());
+            json.name("writes").decimal(node.writesPerSecond());
+            json.name("load").decimal(node.load());
+            if (node.freeBytes() != Long.MAX_VALUE) {
+                json.name("freeDiskBytes").number(node.freeBytes());
+            }
+        });
+        objects(json, "shards", loads.shards(), (ShardLoadInfo shard) -> {
+            json.name("id").number(shard.shard());
+            json.name("reads").decimal(shard.readsPerSecond());
+            json.name("writes").decimal(shard.writesPerSecond());
+            json.name("entries").number(shard.entries());
+            json.name("bytes").number(shard.sizeBytes());
+            objects(json, "hotKeys", first(shard.hotKeys(), MAX_HOT_KEYS), (HotKeyInfo key) -> {
+                json.name("key").text(printable(key.key()));
+                json.name("slot").number(key.slot());
+                json.name("share").decimal(key.shareOfSlot());
+                json.name("relieved").bool(key.relieved());
+            });
+        });
+    }
+
+    static void memory(Json json, List<MemoryInfo> nodes) {
+        objects(json, "rows", nodes, node -> {
+            json.name("name").text(node.node());
+            json.name("offHeap").bool(node.offHeap());
+            json.name("stored").number(node.storedBytes());
+            json.name("used").number(node.usedBytes());
+            node.limitBytes().ifPresent(limit -> json.name("limit").number(limit));
+            json.name("full").bool(node.full());
+        });
+    }
+
+    static void maps(Json json, List<MapInfo> maps, String filter) {
+        rows(json, maps, MapInfo::name, filter, map -> {
+            json.name("entries").number(map.entries());
+            json.name("bytes").number(map.bytes());
+            json.name("estimated").bool(map.estimated());
+        });
+    }
+
+    static void locks(Json json, List<LockInfo> locks, String filter) {
+        rows(json, locks, LockInfo::name, filter, lock -> {
+            json.name("waiters").number(lock.waiters());
+            json.name("holderCount").number(lock.holders().size());
+            objects(json, "holders", first(lock.holders(), MAX_HOLDERS), (LockHolder holder) -> {
+                json.name("node").text(holder.node());
+                // A JavaScript number cannot represent every long.
+                json.name("token").text(Long.toString(holder.fence().token()));
+            });
+        });
+    }
+
+    /** Writes the first elements whose names contain the filter, and the number of elements. */
+    private static <T> void rows(Json json, List<T> all, Function<T, String> name, String filter, Consumer<T> members) {
+        String wanted = filter.toLowerCase(Locale.ROOT);
+        List<T> matching = wanted.isEmpty()
+                ? all
+                : all.stream()
+                        .filter(row -> name.apply(row).toLowerCase(Locale.ROOT).contains(wanted))
+                        .toList();
+        json.name("total").number(all.size());
+        json.name("matching").number(matching.size());
+        objects(json, "rows", first(matching, MAX_ROWS), row -> {
+            json.name("name").text(name.apply(row));
+            members.accept(row);
+        });
+    }
+
+    private static <T> void objects(Json json, String name, List<T> elements, Consumer<T> members) {
+        json.name(name).array();
+        for (T element : elements) {
+            json.object();
+            members.accept(element);
+            json.end();
+        }
+        json.end();
+    }
+
+    private static <T> List<T> first(List<T> list, int count) {
+        return list.subList(0, Math.min(count, list.size()));
+    }
+
+    /** Decodes the beginning of a key as UTF-8. A byte that is not valid UTF-8 is written as {@code \xNN}. */
+    static String printable(Bytes key) {
+        ByteBuffer in = ByteBuffer.wrap(key.toByteArray(), 0, Math.min(key.length(), MAX_KEY_BYTES));
+        CharBuffer out = CharBuffer.allocate(4 * MAX_KEY_BYTES);
+        CharsetDecoder decoder = UTF_8.newDecoder();
+        while (decoder.decode(in, out, true).isError()) {
+            out.put("\\x").put(HexFormat.of().toHexDigits(in.get()));
+        }
+        return out.flip() + (key.length() > MAX_KEY_BYTES ? "..." : "");
+    }
+}

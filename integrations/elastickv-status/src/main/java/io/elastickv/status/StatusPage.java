@@ -1,0 +1,187 @@
+package io.elastickv.status;
+
+import io.elastickv.api.ClusterLoads;
+import io.elastickv.api.ClusterStatus;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.LockInfo;
+import io.elastickv.api.MapInfo;
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.OperationInfo;
+import io.elastickv.status.internal.Json;
+import io.elastickv.status.internal.TrafficHistory;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The content of a live, read-only status page, independent of any web framework. {@link StatusServer} and the Spring
+ * Boot starter serve this content. To use another web server, create one instance for the node and add two routes:
+ *
+ * <pre>
+ * GET PATH                          html(), as text/html
+ * GET PATH/data?after=N&amp;filter=F    json(N, F), as application/json
+ * </pre>
+ *
+ * <p>The page queries the cluster only when {@link #json} is called, and all viewers share the results. An instance
+ * needs no closing, because its threads end a few seconds after the last call. This class is thread-safe.
+ *
+ * <p>The page shows no values, but it shows the names of maps and locks, and keys that receive much traffic. Restrict
+ * access to the page accordingly.
+ */
+public final class StatusPage {
+
+    private static final Duration HISTORY = Duration.ofMinutes(5);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+
+    /** A late sample would be drawn at the wrong time, so the query for the heat map gives up sooner. */
+    private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(2);
+
+    /** Slightly shorter than the second between two requests of a browser, so that each request gets new data. */
+    private static final Duration LOAD_INTERVAL = Duration.ofMillis(900);
+
+    private static final Duration LOCK_INTERVAL = Duration.ofSeconds(3);
+    private static final Duration SIZE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = Duration.ofMillis(500);
+
+    private final ElastickvNode node;
+    private final LongSupplier clock;
+    private final Executor executor;
+    private final TrafficHistory history = new TrafficHistory(HISTORY);
+    private final Section<TrafficHistory> traffic;
+    private final Section<ClusterLoads> loads;
+    private final Section<List<MemoryInfo>> memory;
+    private final Section<List<MapInfo>> maps;
+    private final Section<List<LockInfo>> locks;
+
+    /**
+     * Creates the status page of the cluster to which a node belongs.
+     *
+     * @param node the node that queries the cluster, which may be storage-less
+     * @throws NullPointerException if {@code node} is null
+     */
+    public StatusPage(ElastickvNode node) {
+        this(node, monotonicClock(), queryThreads());
+    }
+
+    StatusPage(ElastickvNode node, LongSupplier clock, Executor executor) {
+        this.node = Objects.requireNonNull(node, "node");
+        this.clock = clock;
+        this.executor = executor;
+        this.traffic = new Section<>(LOAD_INTERVAL, clock, this::sampleTraffic);
+        this.loads = new Section<>(LOAD_INTERVAL, clock, () -> node.cluster().loads(QUERY_TIMEOUT));
+        this.memory = new Section<>(LOCK_INTERVAL, clock, () -> node.admin().memory(QUERY_TIMEOUT));
+        this.maps = new Section<>(SIZE_INTERVAL, clock, this::largestMapsFirst);
+        this.locks = new Section<>(LOCK_INTERVAL, clock, this::mostContendedLocksFirst);
+    }
+
+    /** Returns a clock that starts at the system time and is not affected by later changes of the system time. */
+    private static LongSupplier monotonicClock() {
+        long startMillis = System.currentTimeMillis();
+        long startNanos = System.nanoTime();
+        return () -> startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    }
+
+    /** Returns a pool without permanent threads. Each section occupies at most one thread. */
+    private static Executor queryThreads() {
+        return new ThreadPoolExecutor(0, Integer.MAX_VALUE, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
+            Thread thread = new Thread(task, "elastickv-status-query");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    private TrafficHistory sampleTraffic() {
+        double[] slotLoads = node.cluster().slotLoads(SAMPLE_TIMEOUT);
+        history.add(clock.getAsLong(), slotLoads, node.cluster().status().shards());
+        return history;
+    }
+
+    private List<MapInfo> largestMapsFirst() {
+        return node.admin().maps(QUERY_TIMEOUT).stream()
+                .sorted(Comparator.comparingLong(MapInfo::bytes).reversed())
+                .toList();
+    }
+
+    private List<LockInfo> mostContendedLocksFirst() {
+        return node.admin().locks(QUERY_TIMEOUT).stream()
+                .sorted(Comparator.comparingInt(LockInfo::waiters).reversed())
+                .toList();
+    }
+
+    /**
+     * Returns the HTML document. The document is always the same, and contains its script, its style sheet and a
+     * Content-Security-Policy. The script requests {@code data}, below the document's own path, once per second.
+     *
+     * @return the HTML document, which consists of ASCII characters
+     */
+    public String html() {
+        return PageHtml.HTML;
+    }
+
+    /**
+     * Returns the data that the page displays. This method starts the queries whose results are out of date, and waits
+     * at most half a second for them. A query that is slow or fails does not affect the other parts of the data.
+     *
+     * <p>The format is private to the page and may change in any release.
+     *
+     * @param afterMillis the request parameter {@code after}, which excludes the traffic samples that the browser
+     *     already has; 0 includes all samples
+     * @param filter the request parameter {@code filter}, which is text that the names of the listed maps and locks
+     *     must contain; an empty string matches all names
+     * @return a JSON object, which consists of ASCII characters
+     */
+    public String json(long afterMillis, String filter) {
+        refresh();
+        Json json = new Json().object();
+        json.name("node").text(node.name());
+        json.name("historyMillis").number(HISTORY.toMillis());
+        writeCluster(json.name("cluster"));
+        traffic.write(json.name("traffic"), (out, samples) -> samples.write(out.name("samples"), afterMillis));
+        loads.write(json.name("loads"), StatusJson::loads);
+        memory.write(json.name("memory"), StatusJson::memory);
+        maps.write(json.name("maps"), (out, all) -> StatusJson.maps(out, all, filter));
+        locks.write(json.name("locks"), (out, all) -> StatusJson.locks(out, all, filter));
+        json.name("now").number(clock.getAsLong());
+        return json.end().toString();
+    }
+
+    private void refresh() {
+        CompletableFuture<?>[] queries = Stream.of(traffic, loads, memory, maps, locks)
+                .map(section -> section.refresh(executor))
+                .toArray(CompletableFuture<?>[]::new);
+        try {
+            CompletableFuture.allOf(queries).get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException expected) {
+            // The slow queries continue, and a later request returns their results.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("A query of the status page failed unexpectedly.", e.getCause());
+        }
+    }
+
+    /** Writes the node's own view of the cluster, which is available without a majority. */
+    private void writeCluster(Json json) {
+        ClusterStatus status;
+        List<OperationInfo> operations;
+        try {
+            status = node.cluster().status();
+            operations = node.cluster().operations();
+        } catch (RuntimeException e) {
+            json.object().name("error").text(Section.describe(e)).end();
+            return;
+        }
+        StatusJson.cluster(json.object(), status, operations);
+        json.end();
+    }
+}
