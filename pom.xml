@@ -71,6 +71,7 @@
         <netty.version>4.1.140.Final</netty.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <commons-rng.version>1.6</commons-rng.version>
+        <caffeine.version>3.2.2</caffeine.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
         <jline.version>3.30.16</jline.version>
@@ -249,6 +250,22 @@
                 <groupId>ch.qos.logback</groupId>
                 <artifactId>logback-classic</artifactId>
                 <version>${logback.version}</version>
+            </dependency>
+            <!-- The excluded libraries contain only annotations. -->
+            <dependency>
+                <groupId>com.github.ben-manes.caffeine</groupId>
+                <artifactId>caffeine</artifactId>
+                <version>${caffeine.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>com.google.errorprone</groupId>
+                        <artifactId>error_prone_annotations</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>org.jspecify</groupId>
+                        <artifactId>jspecify</artifactId>
+                    </exclusion>
+                </exclusions>
             </dependency>
             <dependency>
                 <groupId>org.jctools</groupId>

@@ -21,6 +21,18 @@
         <maven.deploy.skip>true</maven.deploy.skip>
     </properties>
 
+    <dependencyManagement>
+        <dependencies>
+            <dependency>
+                <groupId>org.springframework</groupId>
+                <artifactId>spring-framework-bom</artifactId>
+                <version>${spring-framework.version}</version>
+                <type>pom</type>
+                <scope>import</scope>
+            </dependency>
+        </dependencies>
+    </dependencyManagement>
+
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>
@@ -29,6 +41,20 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-redis-adapter</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-spring-cache</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <!-- The near cache is compared with Spring's Caffeine cache, which needs the next two libraries. -->
+        <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-context-support</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>com.github.ben-manes.caffeine</groupId>
+            <artifactId>caffeine</artifactId>
         </dependency>
         <dependency>
             <groupId>org.hdrhistogram</groupId>

@@ -32,6 +32,12 @@
             <artifactId>jgroups</artifactId>
             <optional>true</optional>
         </dependency>
+        <!-- The jar contains a relocated copy of this dependency too (ADR 0053). -->
+        <dependency>
+            <groupId>com.github.ben-manes.caffeine</groupId>
+            <artifactId>caffeine</artifactId>
+            <optional>true</optional>
+        </dependency>
         <dependency>
             <groupId>net.openhft</groupId>
             <artifactId>chronicle-map</artifactId>
@@ -123,6 +129,7 @@
                             <artifactSet>
                                 <includes>
                                     <include>org.jgroups:*</include>
+                                    <include>com.github.ben-manes.caffeine:caffeine</include>
                                 </includes>
                             </artifactSet>
                             <filters combine.self="override">
@@ -132,8 +139,18 @@
                                         <include>org/jgroups/**</include>
                                     </includes>
                                 </filter>
+                                <filter>
+                                    <artifact>com.github.ben-manes.caffeine:caffeine</artifact>
+                                    <includes>
+                                        <include>com/github/benmanes/caffeine/**</include>
+                                    </includes>
+                                </filter>
                             </filters>
                             <relocations>
+                                <relocation>
+                                    <pattern>com.github.benmanes.caffeine</pattern>
+                                    <shadedPattern>io.elastickv.embedded.internal.shaded.caffeine</shadedPattern>
+                                </relocation>
                                 <relocation>
                                     <pattern>org.jgroups</pattern>
                                     <shadedPattern>io.elastickv.embedded.internal.shaded.jgroups</shadedPattern>

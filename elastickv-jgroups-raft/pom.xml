@@ -45,6 +45,12 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <!-- The near cache needs Caffeine when the tests run on the unshaded classes of elastickv-embedded. -->
+        <dependency>
+            <groupId>com.github.ben-manes.caffeine</groupId>
+            <artifactId>caffeine</artifactId>
+            <scope>test</scope>
+        </dependency>
         <!-- The shared JdkContractsIT needs the next two libraries. The exclusions are those of elastickv-embedded. -->
         <dependency>
             <groupId>com.google.guava</groupId>

@@ -48,5 +48,11 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <!-- The near cache needs Caffeine when the tests run on the unshaded classes of elastickv-embedded. -->
+        <dependency>
+            <groupId>com.github.ben-manes.caffeine</groupId>
+            <artifactId>caffeine</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 </project>
