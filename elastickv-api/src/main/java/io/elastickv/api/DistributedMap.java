@@ -323,13 +323,26 @@ public interface DistributedMap<K, V> {
     Watch<K, V> watch(K key);
 
     /**
-     * Creates a near cache, which keeps entries in this process after they have been read through the cache.
+     * Creates a near cache, which keeps entries in this process after they have been read through the cache. The cache
+     * has no staleness limit and no limit in bytes. Use {@link #nearCache} to set these limits.
      *
      * @param maxEntries the maximum number of entries to keep
      * @return the near cache, which the caller must close
      * @throws IllegalArgumentException if {@code maxEntries} is not positive
      */
     NearCache<K, V> cached(int maxEntries);
+
+    /**
+     * Creates a near cache with the given options. This method never blocks. The cache registers its watch in the
+     * background, and passes every read to the map until the watch is registered.
+     *
+     * @param options the limits of the cache
+     * @return the near cache, which the caller must close
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default NearCache<K, V> nearCache(NearCacheOptions options) {
+        throw new UnsupportedOperationException("nearCache");
+    }
 
     /**
      * Returns the key under which an entry is stored in the {@link KeyValueStore}. Use this method to access an entry

@@ -1,6 +1,7 @@
 package io.elastickv.api;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * An in-process cache of the entries of a {@link DistributedMap}. The cache watches the map and removes an entry when
@@ -14,7 +15,8 @@ import java.util.Optional;
  *
  * <p>A read reflects all changes that the watch has delivered and all writes made through this cache. Other writes
  * become visible after a short delay. While the node is cut off from the cluster, the cache keeps returning the values
- * that it has.
+ * that it has, up to its {@linkplain NearCacheOptions#withMaxStaleness staleness limit}. An entry is not returned after
+ * its expiry time, as measured by this node's clock.
  *
  * <p>A near cache can be created before the cluster is available. Until its watch is registered, the cache passes every
  * read to the map.
@@ -27,13 +29,24 @@ import java.util.Optional;
 public interface NearCache<K, V> extends AutoCloseable {
     /**
      * Returns the cached value of a key, or reads the value from the map and caches it. The absence of a key is cached
-     * too.
+     * too, unless {@link NearCacheOptions#withoutAbsentKeys} is used.
      *
      * @param key the key to read
      * @return the value, or an empty optional if the key is absent
      * @throws ElastickvException if the key is not cached and reading the map fails
      */
     Optional<V> get(K key);
+
+    /**
+     * Reads a key like {@link #get}, without blocking.
+     *
+     * @param key the key to read
+     * @return a future of the value, which is already complete if the key is cached
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default CompletableFuture<Optional<V>> getAsync(K key) {
+        throw new UnsupportedOperationException("getAsync");
+    }
 
     /**
      * Writes an entry to the map, like {@link DistributedMap#put}, and removes the key from this cache.
@@ -53,6 +66,37 @@ public interface NearCache<K, V> extends AutoCloseable {
      * @throws ElastickvException if the removal fails or its outcome is unknown
      */
     boolean remove(K key);
+
+    /**
+     * Removes a key from this cache, but not from the map. Call this method after a write that bypassed the cache, so
+     * that the next read reflects the write without waiting for the watch. A read that is in progress does not cache
+     * its result.
+     *
+     * @param key the key to remove from this cache
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default void invalidate(K key) {
+        throw new UnsupportedOperationException("invalidate");
+    }
+
+    /**
+     * Removes all keys from this cache, as {@link #invalidate} does for one key.
+     *
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default void invalidateAll() {
+        throw new UnsupportedOperationException("invalidateAll");
+    }
+
+    /**
+     * Returns the counters and the size of this cache.
+     *
+     * @return the current statistics
+     * @throws UnsupportedOperationException if the implementation does not override this method
+     */
+    default NearCacheStatistics statistics() {
+        throw new UnsupportedOperationException("statistics");
+    }
 
     /**
      * Returns the underlying map, whose reads bypass the cache and are linearizable.

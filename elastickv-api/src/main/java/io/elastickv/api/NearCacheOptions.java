@@ -117,8 +117,8 @@ public final class NearCacheOptions {
 
     /**
      * Returns options under which the cache finds an entry by {@code equals} and {@code hashCode}. By default, every
-     * read encodes its key, which is slower but safe for mutable keys. If all keys are immutable, pass
-     * {@code key -> key}.
+     * read encodes its key, which is slower but safe for mutable keys. If all keys are immutable, pass {@code key ->
+     * key}.
      *
      * @param copier returns an immutable object that equals the given key, or null to have that key encoded on every
      *     read; all keys that equal the returned object must have the same encoded form

@@ -10,4 +10,5 @@ package io.elastickv.api;
  * @param entries the current number of entries
  * @param bytes the current size of the entries, counted as {@link NearCacheOptions#withMaxBytes} describes
  */
-public record NearCacheStatistics(long hits, long misses, long evictions, long invalidations, long entries, long bytes) {}
+public record NearCacheStatistics(
+        long hits, long misses, long evictions, long invalidations, long entries, long bytes) {}

@@ -170,6 +170,10 @@ final class MapsIT extends ServicesFixture {
         elsewhere.put("k", "1");
         try (NearCache<String, String> cache =
                 client.map("near", Codecs.utf8(), Codecs.utf8()).cached(1)) {
+            // If the client does not know every leader yet, the cache registers its watch in the background.
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() ->
+                            cache.get("k").isPresent() && cache.statistics().hits() > 0);
             String first = cache.get("k").orElseThrow();
             assertThat(cache.get("k")).containsSame(first);
             assertThat(cache.get("other")).isEmpty();

@@ -6,6 +6,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.NearCache;
+import io.elastickv.api.NearCacheOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.Watch;
@@ -17,6 +18,7 @@ import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -287,11 +289,21 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     @Override
     public NearCache<K, V> cached(int maxEntries) {
-        return new WatchedCache<>(
-                this,
-                maxEntries,
-                new KeyWatch<>(services.polls(), store, UnsafeBytes.wrap(format.prefix), false, Decoder.INVALIDATIONS)
-                        .on(services.threads()));
+        NearCacheOptions options = NearCacheOptions.defaults()
+                .withMaxEntries(maxEntries)
+                .withMaxBytes(Long.MAX_VALUE)
+                .withMaxStaleness(ChronoUnit.FOREVER.getDuration());
+        return new WatchedCache<>(this, options, invalidations(), true);
+    }
+
+    @Override
+    public NearCache<K, V> nearCache(NearCacheOptions options) {
+        return new WatchedCache<>(this, Objects.requireNonNull(options, "options"), invalidations(), false);
+    }
+
+    private KeyWatch<Bytes, Bytes> invalidations() {
+        return new KeyWatch<>(services.polls(), store, UnsafeBytes.wrap(format.prefix), false, Decoder.INVALIDATIONS)
+                .on(services.threads());
     }
 
     @Override

@@ -1,0 +1,242 @@
+package io.elastickv.embedded.internal.client.map;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.RemovalCause;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.NearCacheOptions;
+import io.elastickv.api.NearCacheStatistics;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the entries of a near cache in Caffeine, under their store keys (ADR 0053). Thread-safe.
+ *
+ * <p>Before a load reads the cluster, the load notes the key's current entry, and inserts an empty entry if there is
+ * none. The load caches its result only if that same entry is still present. An invalidation removes the entry, so a
+ * value that was read before an invalidation is never cached after the invalidation.
+ *
+ * <p>An entry can also be found by an alias, which is an immutable copy of the application's key. Such a lookup does
+ * not encode the key. Aliases change only while Caffeine holds the lock of the store key, so an entry and its alias
+ * disappear together.
+ */
+final class NearEntries<V> {
+    /** The estimated memory of an entry, apart from its key and value. */
+    static final int OVERHEAD_BYTES = 200;
+
+    /** Exceeds the size of every entry. */
+    private static final int MAX_WEIGHT = 1 << 30;
+
+    /**
+     * Lookups by alias report the use of an entry to Caffeine at most once in this interval. Reporting every use would
+     * cost more than the rest of a hit, because the reading threads also do Caffeine's maintenance.
+     */
+    private static final long REPORT_INTERVAL_NANOS = 10_000_000;
+
+    /** A cached value, or an empty entry that only marks a load. Entries are compared by identity. */
+    private static final class Entry<V> {
+        final Bytes storeKey;
+        final @Nullable Object alias;
+        final Optional<V> value;
+        final int bytes;
+        final long readNanos;
+        final long lifetimeNanos;
+        volatile long reportedNanos;
+
+        Entry(Bytes storeKey, @Nullable Object alias, Optional<V> value, int bytes, long readNanos, long lifetime) {
+            this.storeKey = storeKey;
+            this.alias = alias;
+            this.value = value;
+            this.bytes = bytes;
+            this.readNanos = readNanos;
+            this.lifetimeNanos = lifetime;
+            this.reportedNanos = readNanos;
+        }
+
+        boolean isFresh(long nowNanos) {
+            return hasValue() && nowNanos - readNanos < lifetimeNanos;
+        }
+
+        boolean hasValue() {
+            return lifetimeNanos > 0;
+        }
+    }
+
+    /** A read from the cluster whose result may be cached. */
+    final class Load {
+        private final Entry<V> replaced;
+        private final @Nullable Object alias;
+        private final long startNanos = clock.getAsLong();
+
+        private Load(Entry<V> replaced, @Nullable Object alias) {
+            this.replaced = replaced;
+            this.alias = alias;
+        }
+
+        /**
+         * Caches the value, unless the key has been invalidated since the load began.
+         *
+         * @param expiresInNanos the time from now until the entry expires in the cluster
+         */
+        void complete(Optional<V> value, int valueBytes, long expiresInNanos) {
+            long elapsedNanos = clock.getAsLong() - startNanos;
+            if (expiresInNanos <= 0 || elapsedNanos >= maxStalenessNanos) {
+                abandon();
+                return;
+            }
+            long lifetimeNanos = elapsedNanos + Math.min(expiresInNanos, maxStalenessNanos - elapsedNanos);
+            int size = OVERHEAD_BYTES + replaced.storeKey.length() + valueBytes;
+            replaceWith(new Entry<>(replaced.storeKey, alias, value, size, startNanos, lifetimeNanos));
+        }
+
+        /** Ends the load without caching a value. */
+        void abandon() {
+            replaceWith(null);
+        }
+
+        @SuppressWarnings("ReferenceEquality") // Only the same entry proves that there was no invalidation.
+        private void replaceWith(@Nullable Entry<V> loaded) {
+            cache.asMap().computeIfPresent(replaced.storeKey, (key, current) -> {
+                if (current != replaced) {
+                    return current;
+                }
+                unlink(current);
+                if (loaded != null) {
+                    link(loaded);
+                }
+                return loaded;
+            });
+        }
+    }
+
+    private final LongSupplier clock;
+    private final long maxStalenessNanos;
+    private final long reportIntervalNanos;
+    private final Cache<Bytes, Entry<V>> cache;
+    private final Map<Object, Entry<V>> aliases = new ConcurrentHashMap<>();
+    private final LongAdder evictions = new LongAdder();
+    private final LongAdder invalidations = new LongAdder();
+    private final LongAdder count = new LongAdder();
+    private final LongAdder bytes = new LongAdder();
+
+    NearEntries(NearCacheOptions options, LongSupplier clock) {
+        this.clock = clock;
+        this.maxStalenessNanos = nanos(options.maxStaleness());
+        long idleNanos = options.expireAfterAccess().map(NearEntries::nanos).orElse(Long.MAX_VALUE);
+        this.reportIntervalNanos = Math.min(REPORT_INTERVAL_NANOS, idleNanos / 100);
+        // The client layer starts no threads, so the calling threads do Caffeine's maintenance.
+        Caffeine<Bytes, Entry<V>> builder = Caffeine.newBuilder()
+                .executor(Runnable::run)
+                .ticker(clock::getAsLong)
+                .evictionListener(this::evicted);
+        options.expireAfterAccess().ifPresent(builder::expireAfterAccess);
+        this.cache = bounded(builder, options.maxEntries(), options.maxBytes()).build();
+    }
+
+    /**
+     * Applies both limits through Caffeine's single limit on weight. An entry weighs its size, but at least an equal
+     * share of the total, so no more than {@code maxEntries} entries fit.
+     */
+    private static <V> Caffeine<Bytes, Entry<V>> bounded(
+            Caffeine<Bytes, Entry<V>> builder, int maxEntries, long maxBytes) {
+        long share = maxBytes / maxEntries;
+        if (share >= MAX_WEIGHT) {
+            return builder.maximumSize(maxEntries);
+        }
+        return builder.maximumWeight(share < OVERHEAD_BYTES ? maxBytes : share * maxEntries)
+                .weigher((Bytes key, Entry<V> entry) -> (int) Math.max(share, entry.bytes));
+    }
+
+    /** Converts a duration to nanoseconds, and saturates instead of overflowing. */
+    static long nanos(Duration duration) {
+        return TimeUnit.NANOSECONDS.convert(duration);
+    }
+
+    /** Returns the fresh value whose alias equals the key, or null if there is none. */
+    @SuppressWarnings({"NullableOptional", "ReferenceEquality"}) // An empty optional is a cached absence.
+    @Nullable
+    Optional<V> findByAlias(Object key) {
+        Entry<V> entry = aliases.get(key);
+        if (entry == null) {
+            return null;
+        }
+        long nowNanos = clock.getAsLong();
+        if (!entry.isFresh(nowNanos)) {
+            return null;
+        }
+        if (nowNanos - entry.reportedNanos >= reportIntervalNanos) {
+            if (cache.getIfPresent(entry.storeKey) != entry) {
+                return null;
+            }
+            entry.reportedNanos = nowNanos;
+        }
+        return entry.value;
+    }
+
+    /** Returns the fresh value of a store key, or null if there is none. */
+    @SuppressWarnings("NullableOptional") // An empty optional is a cached absence.
+    @Nullable
+    Optional<V> find(Bytes storeKey) {
+        Entry<V> entry = cache.getIfPresent(storeKey);
+        return entry != null && entry.isFresh(clock.getAsLong()) ? entry.value : null;
+    }
+
+    /** Begins a load. The caller must read the cluster only after this call. */
+    Load beginLoad(Bytes storeKey, @Nullable Object alias) {
+        Entry<V> empty = new Entry<>(storeKey, null, Optional.empty(), OVERHEAD_BYTES + storeKey.length(), 0, 0);
+        Entry<V> present = cache.asMap().putIfAbsent(storeKey, empty);
+        return new Load(present == null ? empty : present, alias);
+    }
+
+    void invalidate(Bytes storeKey) {
+        cache.asMap().computeIfPresent(storeKey, (key, entry) -> {
+            if (entry.hasValue()) {
+                invalidations.increment();
+            }
+            unlink(entry);
+            return null;
+        });
+    }
+
+    void invalidateAll() {
+        cache.asMap().keySet().forEach(this::invalidate);
+        // The iteration skips the entries that have expired after access.
+        cache.cleanUp();
+    }
+
+    NearCacheStatistics statistics(long hits, long misses) {
+        cache.cleanUp();
+        return new NearCacheStatistics(hits, misses, evictions.sum(), invalidations.sum(), count.sum(), bytes.sum());
+    }
+
+    private void evicted(@Nullable Bytes storeKey, @Nullable Entry<V> entry, RemovalCause cause) {
+        if (entry != null && entry.hasValue()) {
+            evictions.increment();
+            unlink(entry);
+        }
+    }
+
+    private void link(Entry<V> entry) {
+        count.increment();
+        bytes.add(entry.bytes);
+        if (entry.alias != null) {
+            aliases.put(entry.alias, entry);
+        }
+    }
+
+    private void unlink(Entry<V> entry) {
+        if (entry.hasValue()) {
+            count.decrement();
+            bytes.add(-entry.bytes);
+        }
+        if (entry.alias != null) {
+            aliases.remove(entry.alias, entry);
+        }
+    }
+}
