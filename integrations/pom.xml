@@ -22,9 +22,11 @@
         <module>elastickv-bucket4j</module>
         <module>elastickv-codecs</module>
         <module>elastickv-jcache</module>
+        <module>elastickv-junit</module>
         <module>elastickv-micrometer</module>
         <module>elastickv-shedlock</module>
         <module>elastickv-spring-boot-starter</module>
+        <module>elastickv-spring-boot-test</module>
         <module>elastickv-spring-cache</module>
         <module>elastickv-spring-integration</module>
         <module>elastickv-spring-session</module>
