@@ -5,16 +5,19 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.PutOptions;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 
 /**
  * A ShedLock lock provider that stores each lock as an expiring entry of a {@link DistributedMap}. This class is
@@ -29,6 +32,9 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  *
  * <p>Each entry identifies the lock's holder, and only that holder can extend or release the lock. The provider sends
  * durations to the store instead of timestamps, so the applications' clocks do not have to be synchronized.
+ *
+ * <p>If the store fails, acquiring, extending and releasing a lock throw a {@link LockException} whose cause is the
+ * {@link ElastickvException}.
  */
 public final class ElastickvLockProvider implements ExtensibleLockProvider {
     private final ElastickvNode node;
@@ -76,12 +82,13 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             PutOptions options = PutOptions.defaults()
                     .when(Condition.absent())
                     .expireAfter(positive(lockConfiguration.getLockAtMostFor()));
-            return node.store().put(key, holder, options).applied();
+            return call("acquire", () -> node.store().put(key, holder, options)).applied();
         }
 
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-            return keepFor(longer.getLockAtMostFor()) ? Optional.of(new Hold(longer, holder)) : Optional.empty();
+            boolean held = call("extend", () -> keepFor(longer.getLockAtMostFor()));
+            return held ? Optional.of(new Hold(longer, holder)) : Optional.empty();
         }
 
         @Override
@@ -92,14 +99,23 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             try {
                 Duration rest = Duration.between(ClockProvider.now(), lockConfiguration.getLockAtLeastUntil());
                 if (rest.toMillis() > 0) {
-                    keepFor(rest);
+                    call("release", () -> keepFor(rest));
                 } else {
-                    node.store().delete(key, Condition.valueIs(holder));
+                    call("release", () -> node.store().delete(key, Condition.valueIs(holder)));
                 }
             } finally {
                 if (interrupted) {
                     Thread.currentThread().interrupt();
                 }
+            }
+        }
+
+        private <T> T call(String action, Supplier<T> operation) {
+            try {
+                return operation.get();
+            } catch (ElastickvException e) {
+                throw new LockException(
+                        "Cannot " + action + " the lock " + lockConfiguration.getName() + ": " + e.getMessage(), e);
             }
         }
 
