@@ -1,10 +1,15 @@
 package io.elastickv.jcache;
 
 import io.elastickv.api.ElastickvNode;
+import java.lang.ref.WeakReference;
 import java.net.URI;
+import java.util.Deque;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Supplier;
 import javax.cache.CacheException;
 import javax.cache.CacheManager;
 import javax.cache.Caching;
@@ -28,7 +33,27 @@ public final class ElastickvCachingProvider implements CachingProvider {
 
     private static volatile @Nullable ElastickvNode defaultNode;
 
-    private record Scope(URI uri, ClassLoader loader) {}
+    private static final Deque<Offer> OFFERS = new ConcurrentLinkedDeque<>();
+
+    /** The offer is part of a scope, so that two application contexts in one JVM do not share a manager. */
+    private record Scope(
+            URI uri, ClassLoader loader, @Nullable Offer offer) {}
+
+    private static final class Offer implements AutoCloseable {
+        private final Supplier<ElastickvNode> node;
+
+        Offer(Supplier<ElastickvNode> node) {
+            this.node = node;
+        }
+
+        @Override
+        public void close() {
+            OFFERS.remove(this);
+        }
+    }
+
+    /** The reference is weak because {@link Caching} keeps a provider for as long as its class loader is reachable. */
+    private final WeakReference<ClassLoader> applicationLoader = new WeakReference<>(applicationLoader());
 
     private final Map<Scope, NodeCacheManager> managers = new ConcurrentHashMap<>();
 
@@ -44,6 +69,20 @@ public final class ElastickvCachingProvider implements CachingProvider {
         defaultNode = node;
     }
 
+    /**
+     * Offers a node for cache managers that are created with neither the property {@link #NODE} nor a node from
+     * {@link #useNode}. This method is meant for frameworks that start the node on demand, and the Spring Boot starter
+     * calls it. If several offers are open, the provider uses the latest.
+     *
+     * @param node supplies the node when a cache manager is created
+     * @return a handle whose {@code close} method withdraws the offer
+     */
+    public static AutoCloseable offerNode(Supplier<ElastickvNode> node) {
+        Offer offer = new Offer(Objects.requireNonNull(node, "node"));
+        OFFERS.add(offer);
+        return offer;
+    }
+
     @Override
     public CacheManager getCacheManager(
             @Nullable URI uri, @Nullable ClassLoader loader, @Nullable Properties properties) {
@@ -51,8 +90,16 @@ public final class ElastickvCachingProvider implements CachingProvider {
         if (properties != null) {
             own.putAll(properties);
         }
+        Scope plain = scope(uri, loader);
+        Offer offer = own.containsKey(NODE) || defaultNode != null ? null : OFFERS.peekLast();
+        Scope scope = managers.containsKey(plain) ? plain : new Scope(plain.uri(), plain.loader(), offer);
+        CacheManager existing = managers.get(scope);
+        if (existing != null) {
+            return existing;
+        }
+        ElastickvNode node = offer == null ? nodeOf(own) : offer.node.get();
         return managers.computeIfAbsent(
-                scope(uri, loader), scope -> new NodeCacheManager(this, nodeOf(own), scope.uri(), scope.loader(), own));
+                scope, any -> new NodeCacheManager(this, node, scope.uri(), scope.loader(), own));
     }
 
     @Override
@@ -67,7 +114,23 @@ public final class ElastickvCachingProvider implements CachingProvider {
 
     @Override
     public ClassLoader getDefaultClassLoader() {
-        return getClass().getClassLoader();
+        ClassLoader loader = applicationLoader.get();
+        return loader != null ? loader : getClass().getClassLoader();
+    }
+
+    /**
+     * Returns the thread's context class loader if it descends from the provider's class loader. Spring Boot DevTools
+     * and servlet containers load the application's classes in such a child, which they replace at each restart.
+     */
+    private static ClassLoader applicationLoader() {
+        ClassLoader own = ElastickvCachingProvider.class.getClassLoader();
+        ClassLoader context = Thread.currentThread().getContextClassLoader();
+        for (ClassLoader ancestor = context; ancestor != null; ancestor = ancestor.getParent()) {
+            if (ancestor.equals(own)) {
+                return context;
+            }
+        }
+        return own;
     }
 
     @Override
@@ -92,10 +155,12 @@ public final class ElastickvCachingProvider implements CachingProvider {
 
     @Override
     public void close(@Nullable URI uri, @Nullable ClassLoader loader) {
-        CacheManager manager = managers.get(scope(uri, loader));
-        if (manager != null) {
-            manager.close();
-        }
+        Scope wanted = scope(uri, loader);
+        managers.forEach((scope, manager) -> {
+            if (scope.uri().equals(wanted.uri()) && scope.loader().equals(wanted.loader())) {
+                manager.close();
+            }
+        });
     }
 
     @Override
@@ -108,7 +173,7 @@ public final class ElastickvCachingProvider implements CachingProvider {
     }
 
     private Scope scope(@Nullable URI uri, @Nullable ClassLoader loader) {
-        return new Scope(uri == null ? getDefaultURI() : uri, loader == null ? getDefaultClassLoader() : loader);
+        return new Scope(uri == null ? getDefaultURI() : uri, loader == null ? getDefaultClassLoader() : loader, null);
     }
 
     private static ElastickvNode nodeOf(Properties properties) {
