@@ -1,6 +1,7 @@
 package io.elastickv.spring;
 
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -14,6 +15,7 @@ import org.springframework.context.annotation.Configuration;
 class Boot4Health {
 
     @Bean
+    @ConditionalOnMissingBean(name = "elastickvHealthIndicator")
     HealthIndicator elastickvHealthIndicator(NodeProbes probes) {
         return () -> {
             NodeProbes.Verdict verdict = probes.health();

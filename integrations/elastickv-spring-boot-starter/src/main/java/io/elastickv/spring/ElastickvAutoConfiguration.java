@@ -3,11 +3,10 @@ package io.elastickv.spring;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
-import io.elastickv.embedded.Elastickv;
 import io.elastickv.micrometer.ElastickvMetrics;
-import io.elastickv.micrometer.ObservedStores;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -19,15 +18,18 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 
 /**
  * Starts a node together with the application context, and provides the {@link ElastickvNode}, {@link KeyValueStore}
- * and {@link AsyncKeyValueStore} beans. Spring Boot applies this configuration automatically. Two properties are
- * required:
+ * and {@link AsyncKeyValueStore} beans. Spring Boot applies this configuration automatically. Without any property, a
+ * single development node starts. Each member of a cluster needs these properties:
  *
  * <pre>
  * elastickv.name=n1
  * elastickv.data-directory=data/n1
+ * elastickv.host=10.0.0.1
+ * elastickv.seeds=10.0.0.1:7801,10.0.0.2:7801,10.0.0.3:7801
  * </pre>
  *
  * <p>Startup does not wait for the cluster to form. At shutdown, the node closes after the web server has completed its
@@ -36,7 +38,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnProperty(name = "elastickv.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(ElastickvProperties.class)
-@Import({Boot3Health.class, Boot4Health.class, ElastickvEndpoint.class})
+@Import({Boot3Health.class, Boot4Health.class, ElastickvEndpoint.class, ElastickvStatusEndpoint.class})
 public final class ElastickvAutoConfiguration {
 
     /** The method is static because Spring needs this bean before it binds any properties. */
@@ -45,18 +47,30 @@ public final class ElastickvAutoConfiguration {
         return handler -> new ServiceLinkFilter(handler, environment);
     }
 
+    @Bean
+    static CallObservation elastickvCallObservation(
+            Environment environment, ObjectProvider<ObservationRegistry> registries) {
+        return new CallObservation(environment, registries);
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(ElastickvNode.class)
+    NodeLauncher elastickvNodeLauncher(
+            ElastickvProperties properties, Environment environment, ObjectProvider<ElastickvCustomizer> customizers) {
+        return new NodeLauncher(
+                properties, environment, customizers.orderedStream().toList());
+    }
+
     /**
      * Starts the node. The bean is never lazy, because other nodes need this node even if the application has not used
-     * it yet.
+     * it yet. The launcher closes the node, because another context may share it.
      */
-    @Bean
+    @Bean(destroyMethod = "")
     @Lazy(false)
     @ConditionalOnMissingBean
-    ElastickvNode elastickvNode(ElastickvProperties properties, ObjectProvider<ElastickvCustomizer> customizers) {
+    ElastickvNode elastickvNode(NodeLauncher launcher) {
         try {
-            Elastickv builder = properties.toBuilder();
-            customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
-            return builder.start();
+            return launcher.launch();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("check the properties elastickv.*: " + e.getMessage(), e);
         }
@@ -66,15 +80,11 @@ public final class ElastickvAutoConfiguration {
     @ConditionalOnMissingBean
     KeyValueStore elastickvStore(
             ElastickvNode node, ElastickvProperties properties, ObjectProvider<ObservationRegistry> registries) {
-        if (!properties.observeCalls()) {
-            return node.store();
-        }
-        ObservationRegistry registry = registries.getIfAvailable();
-        if (registry == null) {
+        if (properties.observeCalls() && registries.getIfAvailable() == null) {
             throw new IllegalStateException(
                     "elastickv.observe-calls needs an ObservationRegistry: add spring-boot-starter-actuator");
         }
-        return ObservedStores.observe(node.store(), registry);
+        return node.store();
     }
 
     @Bean
@@ -87,6 +97,12 @@ public final class ElastickvAutoConfiguration {
     @ConditionalOnMissingBean
     ElastickvMetrics elastickvMetrics(ElastickvNode node) {
         return new ElastickvMetrics(node);
+    }
+
+    @Bean
+    @Lazy(false)
+    LocalCacheWarning elastickvLocalCacheWarning(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new LocalCacheWarning(beans, environment);
     }
 
     @Bean

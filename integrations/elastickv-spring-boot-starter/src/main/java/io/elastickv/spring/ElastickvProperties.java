@@ -6,10 +6,12 @@ import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.Tls;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -18,12 +20,15 @@ import org.springframework.util.unit.DataSize;
  * property fails the startup, because a node with a misspelled {@code seeds} property would form a separate cluster.
  *
  * @param enabled Whether to start a node.
- * @param name Name of the node. Required. Must be unique in the cluster and the same at every start.
- * @param dataDirectory Where the node keeps its data. Required unless the node is storage-less.
+ * @param name Name of the node. Must be unique in the cluster and the same at every start. Required, except for the
+ *     development node.
+ * @param dataDirectory Where the node keeps its data. Required, except for a storage-less node and the development
+ *     node.
  * @param storageless Whether the node stores no data and only routes requests.
  * @param host Host at which other nodes reach this node. Default: 127.0.0.1, or the machine's own address if dns is
  *     set.
- * @param port Port at which other nodes reach this node. Default: 7801, or any free port for a storage-less node.
+ * @param port Port at which other nodes reach this node. 0 selects a free port. Default: 7801, or 0 for a storage-less
+ *     node and the development node.
  * @param seeds Addresses (host:port) of all initial members. Without seeds, join or dns, the node forms a single-node
  *     cluster.
  * @param join Addresses (host:port) of members of an existing cluster to join. An alternative to seeds.
@@ -44,7 +49,15 @@ import org.springframework.util.unit.DataSize;
  * @param replaceDeadNodesAfter Time after which the replicas of an unreachable node are rebuilt on other nodes.
  *     Default: 5m.
  * @param watchHistoryMaxAge How long the changes of watched keys are kept. Default: 1h.
- * @param observeCalls Whether each operation on the store beans is recorded as a Micrometer observation.
+ * @param observeCalls Whether each operation on the store, a map, a cache or a session is recorded as a Micrometer
+ *     observation.
+ * @param development Whether a single development node starts if no node is configured. Default: true, except on a
+ *     cloud platform such as Kubernetes.
+ * @param cache Settings of the Spring caches.
+ * @param session Settings of the HTTP sessions.
+ * @param jcache Settings of the JCache provider.
+ * @param shedlock Settings of the ShedLock provider.
+ * @param lockRegistry Settings of the Spring Integration lock registry.
  */
 @ConfigurationProperties(prefix = "elastickv", ignoreUnknownFields = false)
 record ElastickvProperties(
@@ -72,7 +85,40 @@ record ElastickvProperties(
         @Nullable Duration electionTimeout,
         @Nullable Duration replaceDeadNodesAfter,
         @Nullable Duration watchHistoryMaxAge,
-        boolean observeCalls) {
+        boolean observeCalls,
+        @Nullable Boolean development,
+        @DefaultValue @NestedConfigurationProperty CacheProperties cache,
+        @DefaultValue @NestedConfigurationProperty SessionProperties session,
+        @DefaultValue JCache jcache,
+        @DefaultValue ShedLock shedlock,
+        @DefaultValue Locks lockRegistry) {
+
+    /**
+     * The settings of the JCache provider.
+     *
+     * @param enabled Whether to provide a JCache manager bean. Default: true, unless another provider is present.
+     */
+    record JCache(@Nullable Boolean enabled) {}
+
+    /**
+     * The settings of the ShedLock provider.
+     *
+     * @param enabled Whether to provide a LockProvider bean.
+     * @param mapName Name of the map that stores the locks.
+     */
+    record ShedLock(
+            @DefaultValue("true") boolean enabled,
+            @DefaultValue("shedlock") String mapName) {}
+
+    /**
+     * The settings of the lock registry.
+     *
+     * @param enabled Whether to provide a LockRegistry bean.
+     * @param name Name of the registry. Registries with the same name share their locks.
+     */
+    record Locks(
+            @DefaultValue("true") boolean enabled,
+            @DefaultValue("locks") String name) {}
 
     /**
      * The PEM files for TLS. The node reloads the files when they change.
@@ -127,6 +173,11 @@ record ElastickvProperties(
         Optional.ofNullable(name).ifPresent(builder::name);
         Optional.ofNullable(seeds).ifPresent(builder::seeds);
         Optional.ofNullable(join).ifPresent(builder::join);
+        return tune(builder);
+    }
+
+    /** Applies the settings that do not determine the node's directory, address or cluster. */
+    Elastickv tune(Elastickv builder) {
         Optional.ofNullable(memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
         Optional.ofNullable(zone).ifPresent(builder::zone);
         Optional.ofNullable(shards).ifPresent(builder::shards);
@@ -138,6 +189,11 @@ record ElastickvProperties(
         Optional.ofNullable(replaceDeadNodesAfter).ifPresent(builder::replaceDeadNodesAfter);
         Optional.ofNullable(watchHistoryMaxAge).ifPresent(builder::watchHistoryMaxAge);
         return builder;
+    }
+
+    /** Returns a value that is equal for two sets of properties if they describe the same node. */
+    Object identity() {
+        return Arrays.asList(name, dataDirectory, host, port, bindHost, bindPort, seeds, join, dns, sharedSecret, tls);
     }
 
     /** Returns a description that omits the secret. */

@@ -1,0 +1,103 @@
+package io.elastickv.spring;
+
+import io.elastickv.api.ElastickvNode;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Stands in for the node during a training run. Calls that return another interface of the API, such as a map or a
+ * lock, are only recorded. The first call that needs an answer starts a node and replays the recorded calls in order.
+ * Thread-safe.
+ */
+final class DeferredNode {
+    private final Queue<View> recorded = new ArrayDeque<>();
+    private final String name;
+
+    private DeferredNode(String name) {
+        this.name = name;
+    }
+
+    static ElastickvNode of(String name, Supplier<ElastickvNode> starter) {
+        return (ElastickvNode) new DeferredNode(name).defer(ElastickvNode.class, starter::get);
+    }
+
+    private synchronized Object defer(Class<?> type, Call call) {
+        View view = new View(type, call);
+        recorded.add(view);
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, view);
+    }
+
+    private synchronized void replay() throws Throwable {
+        for (View view = recorded.peek(); view != null; view = recorded.peek()) {
+            view.target = view.call.run();
+            recorded.remove();
+        }
+    }
+
+    private static @Nullable Object unwrap(@Nullable Object value) {
+        return value != null
+                        && Proxy.isProxyClass(value.getClass())
+                        && Proxy.getInvocationHandler(value) instanceof View view
+                ? view.target
+                : value;
+    }
+
+    private interface Call {
+        @Nullable
+        Object run() throws Throwable;
+    }
+
+    private final class View implements InvocationHandler {
+        private final Class<?> type;
+        private final Call call;
+        private volatile @Nullable Object target;
+
+        View(Class<?> type, Call call) {
+            this.type = type;
+            this.call = call;
+        }
+
+        @Override
+        @SuppressWarnings("ReferenceEquality") // A view is equal only to itself.
+        public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] given) throws Throwable {
+            Object[] arguments = given == null ? new Object[0] : given;
+            if (ReflectionUtils.isEqualsMethod(method)) {
+                return proxy == arguments[0];
+            } else if (ReflectionUtils.isHashCodeMethod(method)) {
+                return System.identityHashCode(proxy);
+            } else if (ReflectionUtils.isToStringMethod(method)) {
+                return "Deferred " + type.getSimpleName();
+            } else if (type == ElastickvNode.class && method.getName().equals("name")) {
+                return name;
+            }
+            if (target == null) {
+                Class<?> result = method.getReturnType();
+                if (result.isInterface()
+                        && !result.isSealed()
+                        && result.getPackageName().equals(ElastickvNode.class.getPackageName())) {
+                    return defer(result, () -> forward(method, arguments));
+                }
+                if (method.getName().equals("close")) {
+                    return null;
+                }
+            }
+            replay();
+            return forward(method, arguments);
+        }
+
+        private @Nullable Object forward(Method method, Object[] arguments) throws Throwable {
+            @Nullable Object[] real = new Object[arguments.length];
+            for (int i = 0; i < real.length; i++) {
+                real[i] = unwrap(arguments[i]);
+            }
+            return AopUtils.invokeJoinpointUsingReflection(target, method, real);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.elastickv.spring;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.jcache.ElastickvCachingProvider;
+import javax.cache.CacheManager;
+import javax.cache.Caching;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Lazy;
+
+/** Gives the context's node to the JCache provider, and provides a JCache manager if Spring Boot has created none. */
+@AutoConfiguration(
+        after = ElastickvAutoConfiguration.class,
+        afterName = {BootClasses.CACHE_3, BootClasses.CACHE_4})
+@ConditionalOnClass({Caching.class, ElastickvCachingProvider.class})
+@ConditionalOnBean(ElastickvProperties.class)
+final class ElastickvJCacheAutoConfiguration {
+
+    @Bean
+    static NodeOffer elastickvJCacheNode() {
+        return new NodeOffer();
+    }
+
+    /** The bean is lazy, so that an application can still call {@code useNode} before the manager is created. */
+    @Bean
+    @Lazy
+    @ConditionalOnMissingBean
+    @Conditional(ProviderChoice.ForJCache.class)
+    CacheManager elastickvJCacheManager(ApplicationContext context) {
+        ClassLoader loader = context.getClassLoader();
+        return Caching.getCachingProvider(ElastickvCachingProvider.class.getName(), loader)
+                .getCacheManager(null, loader);
+    }
+
+    /**
+     * Offers the node before any bean is created. Spring Boot and Hibernate ask the provider for a manager without
+     * declaring a dependency on the node, so the provider fetches the node bean on demand.
+     */
+    static final class NodeOffer implements BeanFactoryPostProcessor, DisposableBean {
+        private @Nullable AutoCloseable offer;
+
+        @Override
+        public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
+            offer = ElastickvCachingProvider.offerNode(() -> beans.getBean(ElastickvNode.class));
+        }
+
+        @Override
+        public void destroy() throws Exception {
+            if (offer != null) {
+                offer.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.elastickv.spring;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Elastickv;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.cloud.CloudPlatform;
+import org.springframework.core.SpringProperties;
+import org.springframework.core.env.Environment;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Decides which node an application context gets, starts that node, and closes it with the context. The node is the
+ * configured node, the development node if nothing is configured, or a temporary node in a test or a training run.
+ */
+final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
+    private static final String DEVELOPMENT_NAME = "dev";
+    private static final String HOW_TO_FORM_A_CLUSTER = "To form a cluster, set elastickv.name,"
+            + " elastickv.data-directory, elastickv.host and elastickv.seeds on each instance.";
+
+    private final ElastickvProperties properties;
+    private final Environment environment;
+    private final List<ElastickvCustomizer> customizers;
+    private final boolean training = "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
+    private @Nullable Runnable closer;
+    private @Nullable Path temporaryDirectory;
+
+    NodeLauncher(ElastickvProperties properties, Environment environment, List<ElastickvCustomizer> customizers) {
+        this.properties = properties;
+        this.environment = environment;
+        this.customizers = customizers;
+    }
+
+    ElastickvNode launch() {
+        if (training) {
+            return DeferredNode.of(name(), this::startForTraining);
+        }
+        boolean test = TestDetection.isTest(environment);
+        if (test && TestDetection.isInherited(environment, "elastickv.data-directory")) {
+            return startInsteadOfProduction();
+        }
+        Elastickv builder = customize(properties.toBuilder());
+        if (!builder.isUnconfigured()) {
+            return share(builder);
+        }
+        checkDevelopmentIsAllowed(test);
+        builder.name(DEVELOPMENT_NAME).port(Objects.requireNonNullElse(properties.port(), 0));
+        if (test) {
+            return own(builder.dataDirectory(createTemporaryDirectory()));
+        }
+        Path directory = developmentDirectory();
+        LOG.warn(
+                "No Elastickv node is configured, so a single development node starts on 127.0.0.1, with its data in"
+                        + " {}. Other instances do NOT share its data, caches, sessions or locks. {}",
+                directory,
+                HOW_TO_FORM_A_CLUSTER);
+        return share(builder.dataDirectory(directory));
+    }
+
+    private String name() {
+        return Objects.requireNonNullElse(properties.name(), DEVELOPMENT_NAME);
+    }
+
+    private Elastickv customize(Elastickv builder) {
+        customizers.forEach(customizer -> customizer.customize(builder));
+        return builder;
+    }
+
+    /** On a cloud platform, each replica would run a node of its own, and all replicas could hold the same lock. */
+    private void checkDevelopmentIsAllowed(boolean test) {
+        Boolean allowed = properties.development();
+        if (allowed != null && !allowed) {
+            throw new IllegalArgumentException(
+                    "no node is configured, and elastickv.development is false. " + HOW_TO_FORM_A_CLUSTER);
+        }
+        CloudPlatform platform = CloudPlatform.getActive(environment);
+        if (allowed == null && !test && platform != null && platform != CloudPlatform.NONE) {
+            throw new IllegalArgumentException("no node is configured, and the application runs on " + platform
+                    + ", where separate development nodes would let every instance hold the same lock. "
+                    + HOW_TO_FORM_A_CLUSTER + " To start a development node anyway, set elastickv.development=true.");
+        }
+    }
+
+    private ElastickvNode startInsteadOfProduction() {
+        Path directory = createTemporaryDirectory();
+        LOG.info(
+                "This test inherits elastickv.data-directory from the application, so it gets a single temporary node"
+                        + " in {}. To use the configured node, set elastickv.data-directory in the test's properties.",
+                directory);
+        Integer port = TestDetection.isInherited(environment, "elastickv.port") ? null : properties.port();
+        return own(customize(properties
+                .tune(Elastickv.builder())
+                .name(name())
+                .port(Objects.requireNonNullElse(port, 0))
+                .dataDirectory(directory)));
+    }
+
+    /** The customizers are left out, because they may name the production directory or cluster. */
+    private ElastickvNode startForTraining() {
+        LOG.warn("A bean uses Elastickv during its initialization, so this training run starts a temporary node."
+                + " The configured directory and port are not used.");
+        return own(Elastickv.builder().name(name()).port(0).shards(1).dataDirectory(createTemporaryDirectory()));
+    }
+
+    private synchronized ElastickvNode own(Elastickv builder) {
+        ElastickvNode node = builder.start();
+        closer = node::close;
+        return node;
+    }
+
+    private synchronized ElastickvNode share(Elastickv builder) {
+        SharedNode shared = SharedNode.acquire(properties.identity(), builder);
+        closer = shared::release;
+        return shared.node();
+    }
+
+    private synchronized Path createTemporaryDirectory() {
+        try {
+            temporaryDirectory = Files.createTempDirectory("elastickv-");
+            return temporaryDirectory;
+        } catch (IOException e) {
+            throw new UncheckedIOException("Cannot create a temporary directory. Check java.io.tmpdir.", e);
+        }
+    }
+
+    /** Returns the development node's directory, inside a directory that Git ignores. */
+    private static Path developmentDirectory() {
+        Path parent = Path.of(".elastickv").toAbsolutePath();
+        try {
+            Files.writeString(Files.createDirectories(parent).resolve(".gitignore"), "*\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "Cannot write to " + parent + ". Set elastickv.name and elastickv.data-directory.", e);
+        }
+        return parent.resolve(DEVELOPMENT_NAME);
+    }
+
+    /** Cleans up after a training run, in which Spring halts the JVM without destroying any bean. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (training) {
+            destroy();
+        }
+    }
+
+    @Override
+    public synchronized void destroy() {
+        if (closer != null) {
+            closer.run();
+            closer = null;
+        }
+        if (temporaryDirectory != null && !FileSystemUtils.deleteRecursively(temporaryDirectory.toFile())) {
+            LOG.warn("Cannot delete the temporary directory {}. Delete it by hand.", temporaryDirectory);
+        }
+        temporaryDirectory = null;
+    }
+}

@@ -1,0 +1,14 @@
+package io.elastickv.spring;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The settings of the auto-configured session repository.
+ *
+ * @param enabled Whether Elastickv stores the HTTP sessions. Default: true, unless another Spring Session store is on
+ *     the class path.
+ * @param mapName Name of the map that stores the sessions.
+ */
+record SessionProperties(
+        @Nullable Boolean enabled, @DefaultValue("sessions") String mapName) {}

@@ -1,0 +1,55 @@
+package io.elastickv.spring;
+
+import java.io.IOException;
+import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.PropertySourceOrigin;
+import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.core.env.Environment;
+import org.springframework.core.io.Resource;
+
+/** Recognizes a {@code @SpringBootTest}, and the properties that such a test merely inherits from its application. */
+final class TestDetection {
+    /** Spring Boot sets this property in the context of every {@code @SpringBootTest}. */
+    private static final String MARKER = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
+
+    /** Matches the files that Maven, Gradle, IntelliJ IDEA and Eclipse copy from {@code src/main/resources}. */
+    private static final Pattern MAIN_RESOURCE = Pattern.compile(
+            ".*/(target/classes|resources/main|out/production/[^/]+|bin/main)/(config/)?(?![^/]*test)[^/]+");
+
+    private TestDetection() {}
+
+    static boolean isTest(Environment environment) {
+        return environment.containsProperty(MARKER);
+    }
+
+    /** Returns whether the property is set, and comes from a configuration file that is shipped to production. */
+    static boolean isInherited(Environment environment, String name) {
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            ConfigurationProperty property = source.getConfigurationProperty(ConfigurationPropertyName.of(name));
+            if (property != null) {
+                Origin origin = property.getOrigin();
+                while (origin instanceof PropertySourceOrigin wrapper) {
+                    origin = wrapper.getOrigin();
+                }
+                return origin instanceof TextResourceOrigin text
+                        && text.getResource() != null
+                        && isMainResource(text.getResource());
+            }
+        }
+        return false;
+    }
+
+    private static boolean isMainResource(Resource resource) {
+        try {
+            return MAIN_RESOURCE.matcher(resource.getURL().toString()).matches();
+        } catch (IOException e) {
+            // A resource without a URL is not a file of the application.
+            return false;
+        }
+    }
+}
