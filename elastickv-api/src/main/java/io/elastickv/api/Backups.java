@@ -3,6 +3,7 @@ package io.elastickv.api;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Exports the whole cluster to a single backup file and restores such files. Obtain an instance from
@@ -26,6 +27,27 @@ import java.util.function.BiConsumer;
 public interface Backups {
 
     /**
+     * The progress of an export or an import. The numbers start at zero in each stage, and also when an export has to
+     * start again because a node failed.
+     *
+     * @param stage the work that is in progress
+     * @param entries the number of entries that the stage has processed
+     * @param fraction an estimate of the completed part of the stage, from 0 to 1
+     */
+    record Progress(Stage stage, long entries, double fraction) {
+
+        /** The stages of exports and imports. */
+        public enum Stage {
+            /** An export is writing the file. */
+            EXPORTING,
+            /** An import is checking the file, and has not written any key yet. */
+            VERIFYING,
+            /** An import is writing keys to the cluster. */
+            IMPORTING
+        }
+    }
+
+    /**
      * Writes a consistent snapshot of the whole cluster to a new file. The snapshot is taken at one point in time
      * during the call. The snapshot contains every write that was acknowledged before that point and no write that
      * began later.
@@ -41,6 +63,22 @@ public interface Backups {
      *     within the timeout; no file is created
      */
     BackupInfo exportTo(Path file, Duration timeout);
+
+    /**
+     * Exports like {@link #exportTo(Path, Duration)}, and reports the progress. The default implementation reports
+     * nothing.
+     *
+     * @param file the file to create; an existing file is never overwritten
+     * @param timeout the maximum duration of the whole export
+     * @param listener is called frequently on the calling thread, and should return quickly; an exception from the
+     *     listener aborts the export
+     * @return a description of the backup
+     * @throws InvalidRequestException if the file already exists
+     * @throws UnavailableException if the export could not be completed within the timeout; no file is created
+     */
+    default BackupInfo exportTo(Path file, Duration timeout, Consumer<Progress> listener) {
+        return exportTo(file, timeout);
+    }
 
     /**
      * Restores the keys of a backup into the cluster. The cluster may have any number of nodes and shards. The whole
@@ -60,6 +98,25 @@ public interface Backups {
      * @throws OutcomeUnknownException if the import failed after some keys were written; the message states how many
      */
     ImportResult importFrom(Path file, ImportMode mode, Duration timeout);
+
+    /**
+     * Imports like {@link #importFrom(Path, ImportMode, Duration)}, and reports the progress. The default
+     * implementation reports nothing.
+     *
+     * @param file the backup file
+     * @param mode how to treat keys that already exist in the cluster
+     * @param timeout the maximum duration of the whole import
+     * @param listener is called frequently on the calling thread, and should return quickly; an exception from the
+     *     listener aborts the import
+     * @return the numbers of restored and expired keys
+     * @throws InvalidRequestException if the file cannot be used, or if the cluster contains keys and {@code mode}
+     *     requires an empty cluster; nothing was written
+     * @throws UnavailableException if the cluster could not be reached; nothing was written
+     * @throws OutcomeUnknownException if the import failed after some keys were written
+     */
+    default ImportResult importFrom(Path file, ImportMode mode, Duration timeout, Consumer<Progress> listener) {
+        return importFrom(file, mode, timeout);
+    }
 
     /**
      * Reads a backup file and verifies all of its contents. This method does not contact the cluster.

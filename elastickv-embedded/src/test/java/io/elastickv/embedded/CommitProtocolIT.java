@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
@@ -174,11 +175,13 @@ final class CommitProtocolIT extends ServicesFixture {
             }
             return expired && export.get().isDone();
         });
-        export.get().join();
+        BackupInfo exported = (BackupInfo) export.get().join();
         node.store().clear();
 
         ImportResult result = node.backups().importFrom(file, ImportMode.INTO_EMPTY, PATIENCE);
         assertThat(result.expired()).isZero();
+        assertThat(exported.entries()).isEqualTo(result.restored());
+        assertThat(result.backup()).isEqualTo(exported);
         assertThat(node.store().snapshot(List.of(primary, extended, written, lapsed, undone)))
                 .containsOnlyKeys(primary, extended, written);
     }

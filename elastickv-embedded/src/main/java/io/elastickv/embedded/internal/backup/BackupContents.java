@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnsafeBytes;
@@ -21,6 +22,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.DoubleConsumer;
 
 /**
  * Reads the user entries of a backup file. The entries that the store keeps for its own use are never returned. Among
@@ -37,7 +40,8 @@ final class BackupContents {
 
     private final NodeFiles files;
     private final Path file;
-    private final BackupInfo info;
+    private final BackupInfo stored;
+    private final EntryCount count = new EntryCount();
     private final Map<Bytes, PendingWrites> unfinished = new HashMap<>();
 
     /** The keys whose expiry an uncommitted transaction would change. The file contains them even if they expired. */
@@ -48,11 +52,19 @@ final class BackupContents {
 
     /** Reads the whole file, which also verifies it. */
     BackupContents(NodeFiles files, Path file) {
+        this(files, file, progress -> {});
+    }
+
+    /** Reads and verifies the whole file, and reports the progress after each block. */
+    BackupContents(NodeFiles files, Path file, Consumer<Progress> listener) {
         this.files = files;
         this.file = file;
         List<Intent> intents = new ArrayList<>();
         Set<TransactionId> committed = new HashSet<>();
-        this.info = read((key, value, expiresAtMillis) -> {
+        DoubleConsumer afterBlock =
+                fraction -> listener.accept(new Progress(Progress.Stage.VERIFYING, count.entries(), fraction));
+        this.stored = read(afterBlock, (key, value, expiresAtMillis) -> {
+            count.add(key);
             int kind = ReservedKeys.isSystem(key) ? ReservedKeys.kindOf(key) : 0;
             if (kind == ReservedKeys.INTENT) {
                 intents.add(SystemEntries.decode(value, Intent::read));
@@ -90,9 +102,12 @@ final class BackupContents {
                 prefix, ReservedKeys.systemPrefix(ReservedKeys.INTENT), ReservedKeys.systemPrefix(ReservedKeys.COMMIT));
     }
 
-    private BackupInfo read(Visitor visitor) {
+    private BackupInfo read(DoubleConsumer afterBlock, Visitor visitor) {
         try (BackupReader reader = BackupReader.open(files, file)) {
-            BackupInfo found = reader.read(block -> block.forEach(visitor::entry));
+            BackupInfo found = reader.read(block -> {
+                block.forEach(visitor::entry);
+                afterBlock.accept(reader.fractionRead());
+            });
             latestMillis = reader.latestMillis();
             millisAboveTokens = Math.max(millisAboveTokens, latestMillis + 1);
             return found;
@@ -108,8 +123,17 @@ final class BackupContents {
         return millisAboveTokens;
     }
 
+    /**
+     * Describes the backup. The number of entries is the number of visits that {@link #forEach} makes. This method
+     * reads the file again if the file contains unfinished transactions.
+     */
     BackupInfo info() {
-        return info;
+        if (count.isExact()) {
+            return count.applyTo(stored);
+        }
+        EntryCount visited = new EntryCount();
+        forEach((key, value, expiresAtMillis) -> visited.add(key));
+        return visited.applyTo(stored);
     }
 
     /**
@@ -118,7 +142,7 @@ final class BackupContents {
      */
     void forEach(Visitor visitor) {
         Map<Bytes, PendingWrites> unvisited = new HashMap<>(unfinished);
-        BackupInfo again = read((key, value, expiresAtMillis) -> {
+        BackupInfo again = read(fraction -> {}, (key, value, expiresAtMillis) -> {
             PendingWrites writes = unfinished.get(UnsafeBytes.wrap(key));
             if (writes != null) {
                 unvisited.remove(UnsafeBytes.wrap(key));
@@ -130,7 +154,7 @@ final class BackupContents {
             }
         });
         unvisited.values().forEach(writes -> writes.visitResult(null, 0, visitor::entry));
-        if (!again.equals(info)) {
+        if (!again.equals(stored)) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.DAMAGED,
                     "file " + file + ": the file changed while it was being read");

@@ -63,7 +63,7 @@ final class BackupReader implements AutoCloseable {
     }
 
     /**
-     * Reads the whole file. May be called only once.
+     * Reads the whole file. May be called only once. The number of entries in the result includes the system entries.
      *
      * @param blocks receives each block of entries after the block has been verified. The file as a whole is known to
      *     be intact only when this method returns.
@@ -110,6 +110,11 @@ final class BackupReader implements AutoCloseable {
      */
     long latestMillis() {
         return latestMillis;
+    }
+
+    /** Returns the part of the file that has been read, from 0 to 1. */
+    double fractionRead() {
+        return (double) position / size;
     }
 
     private Header readHeader() {

@@ -27,6 +27,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -108,15 +109,23 @@ public final class BackupService implements Backups, AutoCloseable {
 
     @Override
     public BackupInfo exportTo(Path file, Duration timeout) {
-        BackupInfo info = export(Objects.requireNonNull(file, "file").toAbsolutePath(), Bytes.empty(), timeout);
+        return exportTo(file, timeout, progress -> {});
+    }
+
+    @Override
+    public BackupInfo exportTo(Path file, Duration timeout, Consumer<Progress> listener) {
+        Objects.requireNonNull(listener, "listener");
+        BackupInfo info =
+                export(Objects.requireNonNull(file, "file").toAbsolutePath(), Bytes.empty(), timeout, listener);
         LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), file.toAbsolutePath());
         return info;
     }
 
-    private BackupInfo export(Path file, Bytes prefix, Duration timeout) {
+    private BackupInfo export(Path file, Bytes prefix, Duration timeout, Consumer<Progress> listener) {
         long deadlineNanos = deadline(timeout);
         RouteTable first = awaitRoutes(deadlineNanos);
         return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause)
+                .reportingTo(listener)
                 .export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
     }
 
@@ -134,11 +143,17 @@ public final class BackupService implements Backups, AutoCloseable {
 
     @Override
     public ImportResult importFrom(Path file, ImportMode mode, Duration timeout) {
+        return importFrom(file, mode, timeout, progress -> {});
+    }
+
+    @Override
+    public ImportResult importFrom(Path file, ImportMode mode, Duration timeout, Consumer<Progress> listener) {
+        Objects.requireNonNull(listener, "listener");
         Objects.requireNonNull(file, "file");
         Objects.requireNonNull(mode, "mode");
         TokenFloor tokens = new TokenFloor(node.store, node.version, node.wallMillis);
         return new Importer(files, node.store.async(), tokens, () -> closed)
-                .run(file.toAbsolutePath(), mode, deadline(timeout));
+                .run(file.toAbsolutePath(), mode, deadline(timeout), listener);
     }
 
     @Override
@@ -151,7 +166,11 @@ public final class BackupService implements Backups, AutoCloseable {
         try {
             Path file = Files.createTempDirectory("elastickv-scan-").resolve("export");
             try {
-                export(file, node.version.isAtLeast(ClusterVersion.SECOND) ? prefix : Bytes.empty(), timeout);
+                export(
+                        file,
+                        node.version.isAtLeast(ClusterVersion.SECOND) ? prefix : Bytes.empty(),
+                        timeout,
+                        progress -> {});
                 Set<Bytes> shown = new HashSet<>();
                 new BackupContents(files, file).forEach((key, value, expiresAtMillis) -> {
                     if (ReservedKeys.startsWith(key, UnsafeBytes.array(prefix)) && shown.add(UnsafeBytes.wrap(key))) {

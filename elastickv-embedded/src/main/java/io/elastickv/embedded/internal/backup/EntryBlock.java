@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.Limits;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -53,6 +54,19 @@ record EntryBlock(int entries, int crc, ByteBuffer payload) {
             payload.get(keyAt, key);
             payload.get(keyAt + keyLength, value);
             visitor.visit(key, value, expiresAtMillis);
+        });
+    }
+
+    /**
+     * Passes a copy of every key to {@code visitor}.
+     *
+     * @throws MalformedBlockException if the payload is malformed
+     */
+    void forEachKey(Consumer<byte[]> visitor) {
+        walk((keyAt, keyLength, valueLength, expiresAtMillis) -> {
+            byte[] key = new byte[keyLength];
+            payload.get(keyAt, key);
+            visitor.accept(key);
         });
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
@@ -15,6 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.DoubleConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -59,6 +62,8 @@ final class Exporter {
     private final LongSupplier wallMillis;
     private final LongSupplier nanoTime;
     private final CutTaker.Pause pause;
+    private Consumer<Progress> listener = progress -> {};
+    private EntryCount count = new EntryCount();
     private long startNanos;
     private long keptAliveNanos;
 
@@ -75,6 +80,12 @@ final class Exporter {
         this.pause = pause;
     }
 
+    /** Sets the listener that receives the progress of the export, and returns this exporter. */
+    Exporter reportingTo(Consumer<Progress> listener) {
+        this.listener = listener;
+        return this;
+    }
+
     /** See {@link io.elastickv.api.Backups#exportTo}. */
     BackupInfo export(
             Path target, Bytes prefix, String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
@@ -87,7 +98,11 @@ final class Exporter {
                 Cut cut = new CutTaker(calls, shards, prefix, startMillis, pause)
                         .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
-                    return fetch(cut, target, clusterId, deadlineNanos);
+                    BackupInfo written = fetch(cut, target, clusterId, deadlineNanos);
+                    // An export of a prefix is a temporary file for a scan, so its count is not worth another reading.
+                    return count.isExact() || prefix.length() > 0
+                            ? count.applyTo(written)
+                            : new BackupContents(files, target).info();
                 } catch (ExportFailedException e) {
                     problem = String.valueOf(e.getMessage());
                     LOG.info("export to {}, attempt {} of {}: {}", target, attempt, ATTEMPTS, problem);
@@ -107,11 +122,17 @@ final class Exporter {
         List<Part> left = new ArrayList<>(cut.parts());
         startNanos = nanoTime.getAsLong();
         keptAliveNanos = startNanos;
+        count = new EntryCount();
         try (BackupWriter writer = BackupWriter.create(
                 files, target, clusterId, wallMillis.getAsLong(), cut.parts().size())) {
             List<ShardCut> cuts = new ArrayList<>();
             for (Part part : cut.parts()) {
-                cuts.add(fetch(cut.export(), part, left, writer, deadlineNanos));
+                int partsDone = cuts.size();
+                DoubleConsumer progress = fractionOfPart -> listener.accept(new Progress(
+                        Progress.Stage.EXPORTING,
+                        count.entries(),
+                        (partsDone + fractionOfPart) / cut.parts().size()));
+                cuts.add(fetch(cut.export(), part, left, writer, progress, deadlineNanos));
                 left.remove(part);
                 calls.end(part.node(), cut.export(), part.shard());
             }
@@ -125,7 +146,8 @@ final class Exporter {
      * Fetches one shard's part of the snapshot and writes it to the backup file. The part arrives in blocks of entries,
      * and the next blocks are requested while the current blocks are being written.
      */
-    private ShardCut fetch(long export, Part part, List<Part> left, BackupWriter writer, long deadlineNanos)
+    private ShardCut fetch(
+            long export, Part part, List<Part> left, BackupWriter writer, DoubleConsumer progress, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
         long next = 0;
         long entries = 0;
@@ -168,8 +190,11 @@ final class Exporter {
                             + " does not match its checksum; that node's disk may be failing");
                 }
                 writer.add(part.shard(), block);
+                block.forEachKey(count::add);
                 entries += block.entries();
             }
+            // The size of a part is known only when the leader has written all of its blocks.
+            progress.accept(last ? 1 : fetched.complete() ? (double) next / fetched.totalBlocks() : 0);
             if (last) {
                 if (next != fetched.totalBlocks() || entries != fetched.totalEntries()) {
                     throw new ExportFailedException("shard " + part.shard() + ": node " + part.node() + " sent "

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
@@ -26,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,14 +75,12 @@ final class Importer {
 
     /** Reads a whole backup file and verifies it. */
     static BackupInfo verify(NodeFiles files, Path file) {
-        try (BackupReader reader = BackupReader.open(files, file)) {
-            return reader.read(block -> {});
-        }
+        return new BackupContents(files, file).info();
     }
 
     /** See {@link io.elastickv.api.Backups#importFrom}. */
-    ImportResult run(Path file, ImportMode mode, long deadlineNanos) {
-        BackupContents contents = new BackupContents(files, file);
+    ImportResult run(Path file, ImportMode mode, long deadlineNanos, Consumer<Progress> listener) {
+        BackupContents contents = new BackupContents(files, file, listener);
         BackupInfo info = contents.info();
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
@@ -88,6 +88,7 @@ final class Importer {
         tokens.raise(contents.millisAboveTokens(), deadlineNanos);
         RepeatedWrites writes = new RepeatedWrites(store, deadlineNanos, nodeClosed);
         try {
+            listener.accept(progress(0, info));
             Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
             long[] gathered = new long[1];
             contents.forEach((key, value, expiresAtMillis) -> {
@@ -99,11 +100,12 @@ final class Importer {
                     bySlot.values().forEach(entries -> write(entries, writes));
                     bySlot.clear();
                     gathered[0] = 0;
+                    listener.accept(progress(writes.entriesDone(), info));
                 }
             });
             bySlot.values().forEach(entries -> write(entries, writes));
             writes.awaitAll();
-
+            listener.accept(progress(writes.entriesDone(), info));
         } catch (RuntimeException e) {
             throw partialImportFailure(file, info, writes, e);
         }
@@ -113,6 +115,11 @@ final class Importer {
                 file,
                 writes.expired());
         return new ImportResult(info, writes.entriesDone() - writes.expired(), writes.expired());
+    }
+
+    private static Progress progress(long written, BackupInfo info) {
+        return new Progress(
+                Progress.Stage.IMPORTING, written, info.entries() == 0 ? 1 : (double) written / info.entries());
     }
 
     private static RuntimeException partialImportFailure(
