@@ -8,7 +8,9 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
@@ -16,15 +18,20 @@ import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AbstractCompareAndSwapBasedProxyManager;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AsyncCompareAndSwapOperation;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.CompareAndSwapOperation;
+import io.github.bucket4j.distributed.remote.CommandResult;
+import io.github.bucket4j.distributed.remote.MutableBucketEntry;
 import io.github.bucket4j.distributed.remote.RemoteBucketState;
+import io.github.bucket4j.distributed.remote.Request;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Bucket4j proxy manager that stores each bucket as an entry of a {@link DistributedMap} and updates the entry with
- * compare-and-swap. This class is thread-safe.
+ * A Bucket4j proxy manager that stores each bucket as an entry of a {@link DistributedMap} and updates the entry in a
+ * transaction. Concurrent calls for one bucket wait in order and share commits. This class is thread-safe.
  *
  * <pre>{@code
  * ElastickvProxyManager<String> buckets = ElastickvProxyManager.builder(node, "limits", Codecs.utf8())
@@ -96,6 +103,42 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
     }
 
     @Override
+    public <T> CommandResult<T> execute(K key, Request<T> request) {
+        Bytes at = buckets.storeKey(key);
+        try {
+            return within(getClientSideConfig().getRequestTimeoutNanos())
+                    .transact(List.of(at), tx -> apply(tx, at, request));
+        } catch (OverloadedException e) {
+            // A full node can reject a transaction but accept a compare-and-swap that does not enlarge the value.
+            return super.execute(key, request);
+        }
+    }
+
+    @Override
+    public <T> CompletableFuture<CommandResult<T>> executeAsync(K key, Request<T> request) {
+        Bytes at = buckets.storeKey(key);
+        return within(getClientSideConfig().getRequestTimeoutNanos())
+                .async()
+                .transact(List.of(at), tx -> apply(tx, at, request))
+                .exceptionallyCompose(
+                        e -> (e instanceof CompletionException ? e.getCause() : e) instanceof OverloadedException
+                                ? super.executeAsync(key, request)
+                                : CompletableFuture.failedFuture(e));
+    }
+
+    private <T> CommandResult<T> apply(Transaction tx, Bytes at, Request<T> request) {
+        var entry = new MutableBucketEntry(tx.get(at).map(Bytes::toByteArray).orElse(null));
+        CommandResult<T> result = request.getCommand().execute(entry, getClientSideTime());
+        if (entry.isStateModified()) {
+            tx.put(
+                    at,
+                    Bytes.copyOf(entry.getStateBytes(request.getBackwardCompatibilityVersion())),
+                    expiry(entry.get()));
+        }
+        return result;
+    }
+
+    @Override
     protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
         Bytes at = buckets.storeKey(key);
         return new CompareAndSwapOperation() {
@@ -163,9 +206,13 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
     }
 
     private PutOptions swap(byte @Nullable [] seen, RemoteBucketState state) {
-        long millis = expiration.calculateTimeToLiveMillis(state, getClientSideTime());
         return PutOptions.defaults()
                 .when(seen == null ? Condition.absent() : Condition.valueIs(Bytes.copyOf(seen)))
-                .expiry(millis < 0 ? Expiry.never() : Expiry.after(Duration.ofMillis(Math.max(1, millis))));
+                .expiry(expiry(state));
+    }
+
+    private Expiry expiry(RemoteBucketState state) {
+        long millis = expiration.calculateTimeToLiveMillis(state, getClientSideTime());
+        return millis < 0 ? Expiry.never() : Expiry.after(Duration.ofMillis(Math.max(1, millis)));
     }
 }

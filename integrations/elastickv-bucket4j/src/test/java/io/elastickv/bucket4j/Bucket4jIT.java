@@ -7,9 +7,12 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
 import io.github.bucket4j.BucketConfiguration;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
+import io.github.bucket4j.distributed.remote.RemoteBucketState;
+import io.github.bucket4j.distributed.serialization.SerializationHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,6 +54,38 @@ class Bucket4jIT {
         long taken = IntStream.range(0, 15).filter(i -> blocking.tryConsume(1)).count();
         assertThat(taken + calls.stream().filter(CompletableFuture::join).count())
                 .isEqualTo(20);
+    }
+
+    @Test
+    void concurrentCallsDoNotForceEachOtherToRetry() {
+        AtomicInteger attempts = new AtomicInteger();
+        var large = BucketConfiguration.builder()
+                .addLimit(limit -> limit.capacity(1_000).refillIntervally(1, Duration.ofDays(1)))
+                .build();
+        var bucket = on(1).requestTimeout(Duration.ofSeconds(60))
+                .expirationAfterWrite(new ExpirationAfterWriteStrategy() {
+                    @Override
+                    public long calculateTimeToLiveMillis(RemoteBucketState state, long nowNanos) {
+                        attempts.incrementAndGet();
+                        return -1;
+                    }
+
+                    @Override
+                    public SerializationHandle<ExpirationAfterWriteStrategy> getSerializationHandle() {
+                        throw new UnsupportedOperationException("The strategy is never serialized.");
+                    }
+                })
+                .build()
+                .asAsync()
+                .getProxy("busy", () -> CompletableFuture.completedFuture(large));
+        bucket.tryConsume(1).join();
+
+        var calls = IntStream.range(0, 100).mapToObj(i -> bucket.tryConsume(1)).toList();
+
+        assertThat(calls).allMatch(CompletableFuture::join);
+        assertThat(bucket.getAvailableTokens().join()).isEqualTo(899);
+        // Competing compare-and-swap loops need up to 5,000 attempts.
+        assertThat(attempts).hasValueLessThan(500);
     }
 
     @Test
