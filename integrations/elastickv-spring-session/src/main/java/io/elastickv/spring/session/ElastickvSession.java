@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.Session;
 import org.springframework.session.SessionIdGenerator;
@@ -27,7 +28,9 @@ public final class ElastickvSession implements Session {
     private final SessionIdGenerator ids;
     private final Map<String, Object> decoded = new HashMap<>();
     private final Set<String> changed = new HashSet<>();
+    private final Consumer<ElastickvSession> renewal;
     private SessionState base;
+    private Instant latestAccessWithoutRewrite;
     private String id;
     private @Nullable String storedId;
     private Instant accessed;
@@ -37,13 +40,24 @@ public final class ElastickvSession implements Session {
      * Creates a copy of a session.
      *
      * @param storedId the ID under which the session is stored, or null for a new session
+     * @param base the stored value
+     * @param expiresAt the expiry time of the stored entry, if known
+     * @param renewal stores the access time of a session that has not been used for a while
      */
     ElastickvSession(
-            String id, @Nullable String storedId, SessionState base, Codec<Object> codec, SessionIdGenerator ids) {
+            String id,
+            @Nullable String storedId,
+            SessionState base,
+            Optional<Instant> expiresAt,
+            Codec<Object> codec,
+            SessionIdGenerator ids,
+            Consumer<ElastickvSession> renewal) {
         this.id = id;
         this.storedId = storedId;
-        this.base = base;
-        this.accessed = base.accessed();
+        this.base = base.withAccessImpliedBy(expiresAt);
+        this.accessed = this.base.accessed();
+        this.latestAccessWithoutRewrite = base.latestAccessWithoutRewrite();
+        this.renewal = renewal;
         this.codec = codec;
         this.ids = ids;
     }
@@ -104,9 +118,19 @@ public final class ElastickvSession implements Session {
         return base.created();
     }
 
+    /**
+     * Sets the time of the last access. Spring Session calls this method when a request starts to use the session. If
+     * the session has not been used for a while, this method stores the time at once, so that the session cannot expire
+     * before the request ends.
+     *
+     * @param time the time of the access
+     */
     @Override
     public synchronized void setLastAccessedTime(Instant time) {
         accessed = time;
+        if (storedId != null && !base.maxInactive().isNegative() && time.isAfter(latestAccessWithoutRewrite)) {
+            renewal.accept(this);
+        }
     }
 
     @Override
@@ -135,10 +159,30 @@ public final class ElastickvSession implements Session {
     }
 
     synchronized boolean isSaved() {
+        return isOnlyAccessed() && accessed.equals(base.accessed());
+    }
+
+    /** Returns whether the request has changed nothing, except that it may have advanced the access time. */
+    synchronized boolean isOnlyAccessed() {
         return id.equals(storedId)
                 && changed.isEmpty()
                 && changedMaxInactive == null
-                && accessed.equals(base.accessed());
+                && !accessed.isBefore(base.accessed());
+    }
+
+    synchronized boolean accessNeedsRewrite() {
+        return accessed.isAfter(latestAccessWithoutRewrite);
+    }
+
+    /** Returns the state that was loaded or saved last, with this request's access time. */
+    synchronized SessionState accessedState() {
+        return base.withAccessed(accessed);
+    }
+
+    /** Records that the access time has been stored. The argument is the stored value, if the value was read again. */
+    synchronized void accessSaved(Optional<SessionState> value) {
+        base = accessedState();
+        value.ifPresent(stored -> latestAccessWithoutRewrite = stored.latestAccessWithoutRewrite());
     }
 
     /** Returns the state of the session as this request sees it, including unsaved changes. */
@@ -172,6 +216,7 @@ public final class ElastickvSession implements Session {
 
     synchronized void saved(SessionState own) {
         base = own;
+        latestAccessWithoutRewrite = own.latestAccessWithoutRewrite();
         storedId = id;
         changed.clear();
         changedMaxInactive = null;

@@ -1,28 +1,23 @@
 package io.elastickv.spring.session;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
-import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Expiry;
-import io.elastickv.api.KeyValueStore;
-import io.elastickv.api.OverloadedException;
-import io.elastickv.api.PutOptions;
-import io.elastickv.api.Transaction;
-import io.elastickv.api.VersionedValue;
-import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ApplicationEventPublisherAware;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.core.serializer.support.DeserializingConverter;
 import org.springframework.core.serializer.support.SerializingConverter;
 import org.springframework.session.FindByIndexNameSessionRepository;
@@ -46,24 +41,29 @@ import org.springframework.util.ClassUtils;
  * sessions.save(session);
  * }</pre>
  *
- * <p>Saving a session is one transaction. It merges the request's changes into the stored session, and updates the
- * index entries through which the session can be found, for example by user name. The keys of the session and of its
- * index entries use the session ID as their hash tag (the part of a key that determines its shard), so they are all in
- * one shard. The transaction can span several shards only when the session ID changes.
+ * <p>Saving a changed session is one transaction, which merges the request's changes into the stored session. A request
+ * that only reads the session postpones the session's expiry, and does not conflict with other such requests.
+ *
+ * <p>As a Spring bean, the repository publishes a {@code SessionCreatedEvent}, {@code SessionDeletedEvent} or
+ * {@code SessionExpiredEvent} once on every running instance of the application. The event contains the session with
+ * its attributes.
  *
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */
-public final class ElastickvSessionRepository implements FindByIndexNameSessionRepository<ElastickvSession> {
-    private static final SessionCodec STATES = new SessionCodec();
-    private static final int SHRINK_ATTEMPTS = 16;
+public final class ElastickvSessionRepository
+        implements FindByIndexNameSessionRepository<ElastickvSession>, ApplicationEventPublisherAware, SmartLifecycle {
+    private static final Log LOG = LogFactory.getLog(ElastickvSessionRepository.class);
 
-    private final KeyValueStore store;
-    private final DistributedMap<String, SessionState> sessions;
-    private final DistributedMap<String, String> index;
+    private final SessionStorage storage;
     private final Codec<Object> attributes;
-    private Duration maxInactive = MapSession.DEFAULT_MAX_INACTIVE_INTERVAL;
+    private @Nullable Duration maxInactive;
+    private Duration fallbackMaxInactive = MapSession.DEFAULT_MAX_INACTIVE_INTERVAL;
     private IndexResolver<Session> resolver = new PrincipalNameIndexResolver<>();
     private SessionIdGenerator ids = UuidSessionIdGenerator.getInstance();
+    private @Nullable ApplicationEventPublisher publisher;
+    private boolean publishEvents = true;
+    private volatile @Nullable SessionEvents events;
+    private volatile boolean running;
 
     /**
      * Creates a repository that stores attributes with Java serialization, which the attributes of Spring Security
@@ -94,9 +94,7 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
      * @param attributes the codec for attribute values, which must preserve the type of each value
      */
     public ElastickvSessionRepository(ElastickvNode node, String mapName, Codec<Object> attributes) {
-        this.store = node.store();
-        this.sessions = node.map(mapName, Codecs.utf8(), STATES);
-        this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8());
+        this.storage = new SessionStorage(node, mapName);
         this.attributes = Objects.requireNonNull(attributes, "attributes");
     }
 
@@ -107,6 +105,31 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
      */
     public void setDefaultMaxInactiveInterval(Duration interval) {
         maxInactive = Objects.requireNonNull(interval, "interval");
+    }
+
+    /**
+     * Sets the maximum inactive time that applies unless {@link #setDefaultMaxInactiveInterval} is called. Frameworks
+     * use this method to apply their own setting without overriding the application's choice.
+     *
+     * @param interval the maximum inactive time, or a negative duration if sessions should never expire
+     */
+    public void setFallbackMaxInactiveInterval(Duration interval) {
+        fallbackMaxInactive = Objects.requireNonNull(interval, "interval");
+    }
+
+    /**
+     * Sets whether this instance publishes session events. The default is true. To detect the events, the instance
+     * receives every change to a stored session, so an application without listeners can save work by disabling them.
+     *
+     * @param enabled false to publish no events
+     */
+    public void setPublishEvents(boolean enabled) {
+        publishEvents = enabled;
+    }
+
+    @Override
+    public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
+        this.publisher = Objects.requireNonNull(publisher, "publisher");
     }
 
     /**
@@ -131,13 +154,17 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
     @Override
     public ElastickvSession createSession() {
         Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
-        var empty = new SessionState(now, now, maxInactive, Map.of(), Map.of());
-        return new ElastickvSession(ids.generate(), null, empty, attributes, ids);
+        var empty = new SessionState(
+                now, now, Objects.requireNonNullElse(maxInactive, fallbackMaxInactive), Map.of(), Map.of());
+        return new ElastickvSession(ids.generate(), null, empty, Optional.empty(), attributes, ids, this::renew);
     }
 
     /**
      * Saves the changes that were made to a session. This method does nothing if the stored session has been deleted,
      * has expired, or has been given a new ID in the meantime. A concurrent request therefore never undoes a logout.
+     *
+     * <p>If two concurrent requests both change the ID of a session, as in a double-clicked login, each request's copy
+     * is saved as a separate session under its new ID.
      *
      * <p>A node whose memory is full accepts only changes that make the session smaller, such as removing an attribute.
      *
@@ -149,36 +176,35 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
             if (session.isSaved()) {
                 return;
             }
-            SessionState own = session.ownState();
-            try {
-                store.transact(tx -> write(tx, session, own));
-            } catch (OverloadedException e) {
-                if (!shrink(session, own)) {
-                    throw e;
-                }
+            if (session.isOnlyAccessed()) {
+                storage.saveAccess(session);
+            } else {
+                awaitEvents();
+                storage.save(session, this::resolveIndexes);
             }
-            session.saved(own);
         }
     }
 
     @Override
     public @Nullable ElastickvSession findById(String id) {
-        return sessions.get(key(id))
-                .map(state -> open(id, state))
+        return storage.find(id)
+                .map(found ->
+                        new ElastickvSession(id, id, found.value(), found.expiresAt(), attributes, ids, this::renew))
                 .filter(session -> !session.isExpired())
                 .orElse(null);
     }
 
     @Override
     public void deleteById(String id) {
-        store.transact(tx -> take(tx, id));
+        awaitEvents();
+        storage.delete(id);
     }
 
     @Override
     public Map<String, ElastickvSession> findByIndexNameAndIndexValue(String name, String value) {
         Map<String, ElastickvSession> found = new HashMap<>();
-        for (var entry : index.entries(prefix(name, value))) {
-            ElastickvSession session = findById(entry.getValue());
+        for (String id : storage.idsByIndex(name, value)) {
+            ElastickvSession session = findById(id);
             // The session's index value may have changed since the index was read.
             if (session != null && value.equals(session.ownState().indexes().get(name))) {
                 found.put(session.getId(), session);
@@ -187,93 +213,70 @@ public final class ElastickvSessionRepository implements FindByIndexNameSessionR
         return found;
     }
 
-    private boolean write(Transaction tx, ElastickvSession session, SessionState own) {
-        Optional<SessionState> before = session.storedId().flatMap(id -> take(tx, id));
-        if (before.isEmpty() && session.storedId().isPresent()) {
-            return false;
+    /**
+     * Starts to publish session events, if an event publisher has been set and events are enabled. This method waits
+     * for at most two seconds. If the cluster is unavailable, the events begin when the cluster becomes available.
+     */
+    @Override
+    public synchronized void start() {
+        if (!running && publishEvents && publisher != null) {
+            events = SessionEvents.start(storage, this, publisher, this::snapshot);
         }
-        String id = session.getId();
-        SessionState next = before.map(stored -> session.merge(own, stored)).orElse(own);
-        if (before.isEmpty() || !before.get().attributes().equals(next.attributes())) {
-            next = next.withIndexes(resolver.resolveIndexesFor(open(id, next)));
+        running = true;
+    }
+
+    /** Stops publishing session events. The repository remains usable. */
+    @Override
+    public synchronized void stop() {
+        SessionEvents current = events;
+        if (current != null) {
+            current.stop();
         }
-        Expiry expiry = next.expiry();
-        tx.put(sessions.withExpiry(expiry), key(id), next);
-        next.indexes().forEach((name, value) -> tx.put(index.withExpiry(expiry), prefix(name, value) + key(id), id));
-        return true;
+        events = null;
+        running = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
     }
 
     /**
-     * Tries to save a session without a transaction, after the transaction was rejected because a node's memory is
-     * full. Such a node still accepts a compare-and-set that replaces a value with a shorter one. This method thus
-     * works only for a change that makes the stored session smaller, such as the removal of an attribute. Returns false
-     * if the change could not be saved.
+     * Returns a phase that starts before Spring Boot's web server and stops after the web server.
+     *
+     * @return the lifecycle phase
      */
-    private boolean shrink(ElastickvSession session, SessionState own) {
-        String id = session.getId();
-        if (!session.storedId().equals(Optional.of(id))) {
-            return false;
+    @Override
+    public int getPhase() {
+        return DEFAULT_PHASE - 4096;
+    }
+
+    @Nullable
+    SessionEvents events() {
+        return events;
+    }
+
+    private void awaitEvents() {
+        SessionEvents current = events;
+        if (current != null) {
+            current.awaitBeforeWrite();
         }
-        Bytes at = sessions.storeKey(key(id));
-        for (int attempt = 0; attempt < SHRINK_ATTEMPTS; attempt++) {
-            Bytes old = store.get(at).map(VersionedValue::value).orElse(null);
-            if (old == null) {
-                // The session has ended in the meantime, so there is nothing to save.
-                return true;
-            }
-            SessionState stored = STATES.decode(old);
-            SessionState merged = session.merge(own, stored);
-            SessionState next = merged.withIndexes(resolver.resolveIndexesFor(open(id, merged)));
-            Bytes encoded = STATES.encode(next);
-            if (encoded.length() >= old.length()
-                    || !stored.indexes().entrySet().containsAll(next.indexes().entrySet())) {
-                return false;
-            }
-            Condition unchanged = Condition.valueIs(old);
-            Batch.Builder batch = Batch.builder()
-                    .require(at, unchanged)
-                    .put(at, encoded, PutOptions.defaults().when(unchanged).expiry(next.expiry()));
-            stored.indexes().forEach((name, value) -> {
-                Bytes entry = index.storeKey(prefix(name, value) + key(id));
-                if (next.indexes().containsKey(name)) {
-                    batch.expire(entry, next.expiry());
-                } else {
-                    batch.delete(entry);
-                }
-            });
-            if (store.execute(batch.build()).applied()) {
-                return true;
-            }
+    }
+
+    private void renew(ElastickvSession session) {
+        try {
+            storage.saveAccess(session);
+        } catch (ElastickvException e) {
+            LOG.debug("The access time of a session was not stored. Saving the session will try again.", e);
         }
-        return false;
     }
 
-    /**
-     * Deletes a session and its index entries in the transaction, and returns the deleted state. A later write in the
-     * same transaction may store them again.
-     */
-    private Optional<SessionState> take(Transaction tx, String id) {
-        Optional<SessionState> found = tx.get(sessions, key(id));
-        found.ifPresent(state -> {
-            tx.delete(sessions, key(id));
-            state.indexes().forEach((name, value) -> tx.delete(index, prefix(name, value) + key(id)));
-        });
-        return found;
+    private Map<String, String> resolveIndexes(String id, SessionState state) {
+        return resolver.resolveIndexesFor(snapshot(id, state));
     }
 
-    private ElastickvSession open(String id, SessionState state) {
-        return new ElastickvSession(id, id, state, attributes, ids);
-    }
-
-    private static String key(String id) {
-        return "{" + id + "}";
-    }
-
-    /**
-     * Returns the key prefix of the index entries for a name and a value. Both parts are URL-encoded, so that one
-     * prefix is never the start of another prefix and never contains a hash tag.
-     */
-    private static String prefix(String name, String value) {
-        return URLEncoder.encode(name, UTF_8) + ":" + URLEncoder.encode(value, UTF_8) + ":";
+    /** Returns a session for listeners and index resolvers, which never writes to the store by itself. */
+    private ElastickvSession snapshot(String id, SessionState state) {
+        return new ElastickvSession(id, id, state, Optional.empty(), attributes, ids, session -> {});
     }
 }

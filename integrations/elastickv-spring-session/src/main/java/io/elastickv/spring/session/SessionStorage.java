@@ -1,0 +1,288 @@
+package io.elastickv.spring.session;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.ValueChange;
+import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.Watch;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * Reads and writes stored sessions. Three maps hold the sessions, their index entries, and short-lived records of ID
+ * changes. All keys use the session ID as their hash tag, so a transaction spans several shards only if the ID changes.
+ *
+ * <p>A session's entry expires when the session times out, so the expiry time also tells the time of the last access. A
+ * request that only reads a session therefore just postpones the expiry, which cannot conflict with another request.
+ * This class is thread-safe.
+ */
+final class SessionStorage {
+    /** Computes the index values of a session. */
+    interface Indexer {
+        Map<String, String> resolve(String id, SessionState state);
+    }
+
+    private static final SessionCodec STATES = new SessionCodec();
+    private static final int OVERWRITE_ATTEMPTS = 16;
+
+    /** The record of an ID change must outlast concurrent requests and the delivery of the change to watches. */
+    private static final Duration ID_CHANGE_RETENTION = Duration.ofMinutes(10);
+
+    private static final int MAX_FOLLOWED_ID_CHANGES = 8;
+
+    private final KeyValueStore store;
+    private final DistributedMap<String, SessionState> sessions;
+    private final DistributedMap<String, String> index;
+    private final DistributedMap<String, String> idChanges;
+
+    SessionStorage(ElastickvNode node, String mapName) {
+        this.store = node.store();
+        this.sessions = node.map(mapName, Codecs.utf8(), STATES);
+        this.index = node.map(mapName + ".index", Codecs.utf8(), Codecs.utf8());
+        this.idChanges = node.map(mapName + ".id-changes", Codecs.utf8(), Codecs.utf8())
+                .withExpiry(Expiry.after(ID_CHANGE_RETENTION));
+    }
+
+    Optional<Versioned<SessionState>> find(String id) {
+        return sessions.getVersioned(key(id));
+    }
+
+    List<String> idsByIndex(String name, String value) {
+        List<String> ids = new ArrayList<>();
+        index.entries(prefix(name, value)).forEach(entry -> ids.add(entry.getValue()));
+        return ids;
+    }
+
+    void delete(String id) {
+        store.transact(tx -> take(tx, id));
+    }
+
+    /** Returns a watch on all sessions. Use {@link #idOf} to convert its keys. */
+    Watch<String, ValueChange<SessionState>> watch() {
+        return sessions.watch().withPreviousValues();
+    }
+
+    /** Returns whether a session recently gave up this ID for a new one. */
+    boolean isFormerId(String id) {
+        return idChanges.containsKey(successorKey(id));
+    }
+
+    /** Returns whether an existing session recently received this ID. */
+    boolean isChangedId(String id) {
+        return idChanges.containsKey(predecessorKey(id));
+    }
+
+    /** Stores only the access time of a stored session. The caller must hold the session's monitor. */
+    void saveAccess(ElastickvSession session) {
+        String id = session.storedId().orElseThrow();
+        SessionState own = session.accessedState();
+        if (!session.accessNeedsRewrite()) {
+            postponeExpiry(id, own);
+            session.accessSaved(Optional.empty());
+            return;
+        }
+        Instant accessed = own.accessed();
+        Optional<SessionState> value;
+        try {
+            value = store.transact(tx -> rewriteAccess(tx, id, accessed));
+        } catch (OverloadedException e) {
+            if (!overwrite(
+                    id, stored -> accessed.isAfter(stored.accessed()) ? stored.withAccessed(accessed) : stored)) {
+                throw e;
+            }
+            value = Optional.of(own);
+        }
+        // A concurrent request may have rewritten the value with a slightly earlier time.
+        value.filter(stored -> accessed.isAfter(stored.accessed()))
+                .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
+        session.accessSaved(value);
+    }
+
+    /** Merges a request's changes into the stored session. The caller must hold the session's monitor. */
+    void save(ElastickvSession session, Indexer indexer) {
+        SessionState own = session.ownState();
+        String id = session.getId();
+        try {
+            store.transact(tx -> write(tx, session, own, indexer));
+        } catch (OverloadedException e) {
+            UnaryOperator<SessionState> change = stored -> {
+                SessionState merged = session.merge(own, stored);
+                return merged.withIndexes(indexer.resolve(id, merged));
+            };
+            if (!session.storedId().equals(Optional.of(id)) || !overwrite(id, change)) {
+                throw e;
+            }
+        }
+        session.saved(own);
+    }
+
+    private void postponeExpiry(String id, SessionState state) {
+        Expiry expiry = state.expiry();
+        if (store.expire(sessions.storeKey(key(id)), expiry, ExpiryCondition.IF_LATER)) {
+            state.indexes()
+                    .forEach((name, value) ->
+                            store.expire(index.storeKey(indexKey(name, value, id)), expiry, ExpiryCondition.IF_LATER));
+        }
+    }
+
+    /** Writes the access time into the value unless the value is recent enough, and returns the resulting value. */
+    private Optional<SessionState> rewriteAccess(Transaction tx, String id, Instant accessed) {
+        return tx.get(sessions, key(id)).map(stored -> {
+            if (!accessed.isAfter(stored.latestAccessWithoutRewrite())) {
+                return stored;
+            }
+            SessionState next = stored.withAccessed(accessed);
+            put(tx, id, next);
+            return next;
+        });
+    }
+
+    private boolean write(Transaction tx, ElastickvSession session, SessionState own, Indexer indexer) {
+        String id = session.getId();
+        String storedId = session.storedId().orElse(null);
+        SessionState before = storedId == null ? null : take(tx, storedId).orElse(null);
+        if (storedId != null) {
+            boolean idChanged = !id.equals(storedId);
+            if (before == null && !(idChanged && livesOnUnderAnotherId(tx, storedId))) {
+                return false;
+            }
+            if (before != null && idChanged) {
+                tx.put(idChanges, successorKey(storedId), id);
+                tx.put(idChanges, predecessorKey(id), storedId);
+            }
+        }
+        // The second of two concurrent ID changes stores only the request's own copy. Merging it with the first
+        // request's session would reveal that login to someone who knows only the old ID (session fixation).
+        SessionState next = before == null ? own : session.merge(own, before);
+        if (before == null || !before.attributes().equals(next.attributes())) {
+            next = next.withIndexes(indexer.resolve(id, next));
+        }
+        put(tx, id, next);
+        return true;
+    }
+
+    /** Returns whether the session with the given ID has received a new ID, and has not ended since. */
+    private boolean livesOnUnderAnotherId(Transaction tx, String formerId) {
+        String id = formerId;
+        for (int step = 0; step < MAX_FOLLOWED_ID_CHANGES; step++) {
+            id = tx.get(idChanges, successorKey(id)).orElse(null);
+            if (id == null) {
+                return false;
+            }
+            if (tx.get(sessions, key(id)).isPresent()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void put(Transaction tx, String id, SessionState state) {
+        Expiry expiry = state.expiry();
+        tx.put(sessions.withExpiry(expiry), key(id), state);
+        state.indexes().forEach((name, value) -> tx.put(index.withExpiry(expiry), indexKey(name, value, id), id));
+    }
+
+    /**
+     * Tries to change a session without a transaction, after the transaction was rejected because a node's memory is
+     * full. Such a node still accepts a compare-and-set that does not enlarge a value, such as the removal of an
+     * attribute. Returns false if the change could not be saved.
+     */
+    private boolean overwrite(String id, UnaryOperator<SessionState> change) {
+        Bytes at = sessions.storeKey(key(id));
+        for (int attempt = 0; attempt < OVERWRITE_ATTEMPTS; attempt++) {
+            VersionedValue old = store.get(at).orElse(null);
+            if (old == null) {
+                // The session has ended in the meantime, so there is nothing to save.
+                return true;
+            }
+            SessionState stored = decode(old);
+            SessionState next = change.apply(stored);
+            Bytes encoded = STATES.encode(next);
+            if (encoded.length() > old.value().length()
+                    || !stored.indexes().entrySet().containsAll(next.indexes().entrySet())) {
+                return false;
+            }
+            Condition unchanged = Condition.valueIs(old.value());
+            Batch.Builder batch = Batch.builder()
+                    .require(at, unchanged)
+                    .put(at, encoded, PutOptions.defaults().when(unchanged).expiry(next.expiry()));
+            stored.indexes().forEach((name, value) -> {
+                Bytes entry = index.storeKey(indexKey(name, value, id));
+                if (next.indexes().containsKey(name)) {
+                    batch.expire(entry, next.expiry());
+                } else {
+                    batch.delete(entry);
+                }
+            });
+            if (store.execute(batch.build()).applied()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Deletes a session and its index entries in the transaction, and returns the deleted state. A later write in the
+     * same transaction may store them again.
+     */
+    private Optional<SessionState> take(Transaction tx, String id) {
+        Optional<SessionState> found =
+                tx.getVersioned(sessions.storeKey(key(id))).map(SessionStorage::decode);
+        found.ifPresent(state -> {
+            tx.delete(sessions, key(id));
+            state.indexes().forEach((name, value) -> tx.delete(index, indexKey(name, value, id)));
+        });
+        return found;
+    }
+
+    private static SessionState decode(VersionedValue entry) {
+        return STATES.decode(entry.value()).withAccessImpliedBy(entry.expiresAt());
+    }
+
+    private static String key(String id) {
+        return "{" + id + "}";
+    }
+
+    static String idOf(String key) {
+        return key.substring(1, key.length() - 1);
+    }
+
+    private static String successorKey(String id) {
+        return "to:" + key(id);
+    }
+
+    private static String predecessorKey(String id) {
+        return "from:" + key(id);
+    }
+
+    private static String indexKey(String name, String value, String id) {
+        return prefix(name, value) + key(id);
+    }
+
+    /**
+     * Returns the key prefix of the index entries for a name and a value. Both parts are URL-encoded, so that one
+     * prefix is never the start of another prefix and never contains a hash tag.
+     */
+    private static String prefix(String name, String value) {
+        return URLEncoder.encode(name, UTF_8) + ":" + URLEncoder.encode(value, UTF_8) + ":";
+    }
+}

@@ -1,0 +1,229 @@
+package io.elastickv.spring.session;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Versioned;
+import io.elastickv.embedded.LocalCluster;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.mock.web.MockServletContext;
+import org.springframework.session.events.AbstractSessionEvent;
+import org.springframework.session.web.http.SessionEventHttpSessionListenerAdapter;
+
+/** Concurrent logins, the recording of accesses, and session events. */
+class SessionLifecycleIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private static LocalCluster cluster;
+    private static ElastickvNode client;
+
+    private final String map = UUID.randomUUID().toString();
+    private final ElastickvSessionRepository a = new ElastickvSessionRepository(cluster.node(0), map);
+    private final ElastickvSessionRepository b = new ElastickvSessionRepository(client, map);
+
+    @BeforeAll
+    static void start() {
+        cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(2)
+                .requestTimeout(TIMEOUT)
+                .startAndAwaitReady();
+        client = cluster.startClient("client");
+        client.awaitReady(TIMEOUT);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private ElastickvSession saved(String attribute, String value) {
+        var session = a.createSession();
+        session.setAttribute(attribute, value);
+        a.save(session);
+        return session;
+    }
+
+    private static String logIn(ElastickvSessionRepository on, ElastickvSession session, String user) {
+        String id = session.changeSessionId();
+        session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, user);
+        on.save(session);
+        return id;
+    }
+
+    /** Reads the stored value as the previous release does. */
+    private Versioned<SessionState> entry(String id) {
+        return client.map(map, Codecs.utf8(), new SessionCodec())
+                .getVersioned("{" + id + "}")
+                .orElseThrow();
+    }
+
+    private void access(String id, Instant time) {
+        var copy = b.findById(id);
+        copy.setLastAccessedTime(time);
+        b.save(copy);
+    }
+
+    @Test
+    void bothAnswersToADoubleLoginAreValidAndShareNothingNew() {
+        var first = saved("cart", "tea");
+        String guest = first.getId();
+        var second = b.findById(guest);
+        var bystander = b.findById(guest);
+        first.setAttribute("secret", "of the first login");
+        String one = logIn(a, first, "ann");
+        String two = logIn(b, second, "ann");
+        bystander.setAttribute("planted", true);
+        b.save(bystander);
+
+        assertThat(a.findByPrincipalName("ann")).containsOnlyKeys(one, two);
+        assertThat(a.findById(two).getAttributeNames()).containsOnly("cart", PRINCIPAL_NAME_INDEX_NAME);
+        assertThat(a.findById(one).getAttributeNames()).doesNotContain("planted");
+        assertThat(a.findById(guest)).isNull();
+    }
+
+    @Test
+    void aSlowSecondLoginDoesNotUndoALogout() {
+        var first = saved("cart", "tea");
+        var second = b.findById(first.getId());
+        a.deleteById(logIn(a, first, "ann"));
+        assertThat(a.findById(logIn(b, second, "ann"))).isNull();
+    }
+
+    @Test
+    void aRequestRenewsAnIdleSessionBeforeTheRequestEnds() {
+        var session = saved(PRINCIPAL_NAME_INDEX_NAME, "ann");
+        Instant late = session.getCreationTime().plus(Duration.ofMinutes(29));
+        var request = b.findById(session.getId());
+        request.setAttribute("unsaved", true);
+        request.setLastAccessedTime(late);
+
+        assertThat(entry(session.getId()).expiresAt()).contains(late.plus(Duration.ofMinutes(30)));
+        assertThat(entry(session.getId()).value().accessed()).isEqualTo(late);
+        assertThat(a.findById(session.getId()).getAttributeNames()).doesNotContain("unsaved");
+        b.save(request);
+        assertThat(a.findById(session.getId()).getAttributeNames()).contains("unsaved");
+    }
+
+    @Test
+    void readOnlyRequestsKeepTheLatestAccessWithoutRewritingTheSession() {
+        var session = saved(PRINCIPAL_NAME_INDEX_NAME, "ann");
+        String id = session.getId();
+        long version = entry(id).version();
+        List<ElastickvSession> requests =
+                IntStream.range(0, 24).mapToObj(i -> b.findById(id)).toList();
+        IntStream.range(0, 24).parallel().forEach(i -> {
+            requests.get(i).setLastAccessedTime(session.getCreationTime().plusSeconds(24 - i));
+            b.save(requests.get(i));
+        });
+
+        Instant latest = session.getCreationTime().plusSeconds(24);
+        assertThat(entry(id).version()).isEqualTo(version);
+        assertThat(a.findById(id).getLastAccessedTime()).isEqualTo(latest);
+        var index = client.map(map + ".index", Codecs.utf8(), Codecs.utf8());
+        String indexKey = index.entries().iterator().next().getKey();
+        assertThat(index.getVersioned(indexKey).orElseThrow().expiresAt())
+                .isEqualTo(entry(id).expiresAt());
+
+        session.setAttribute("slow", true);
+        a.save(session);
+        assertThat(a.findById(id).getLastAccessedTime()).isEqualTo(latest);
+    }
+
+    @Test
+    void theAccessTimeThatThePreviousReleaseReadsLagsByAtMostAMinute() {
+        var session = saved("cart", "tea");
+        for (int seconds = 25; seconds < 300; seconds += 25) {
+            Instant time = session.getCreationTime().plusSeconds(seconds);
+            access(session.getId(), time);
+            assertThat(entry(session.getId()).value().accessed()).isBetween(time.minusSeconds(60), time);
+        }
+    }
+
+    @Test
+    void anExplicitTimeoutWinsOverTheFallback() {
+        a.setFallbackMaxInactiveInterval(Duration.ofMinutes(5));
+        assertThat(a.createSession().getMaxInactiveInterval()).hasMinutes(5);
+        a.setDefaultMaxInactiveInterval(Duration.ofMinutes(7));
+        a.setFallbackMaxInactiveInterval(Duration.ofMinutes(6));
+        assertThat(a.createSession().getMaxInactiveInterval()).hasMinutes(7);
+    }
+
+    @Test
+    void everyInstancePublishesEachEventOnceWithTheAttributes() {
+        List<String> events = new CopyOnWriteArrayList<>();
+        List<String> servletEvents = new CopyOnWriteArrayList<>();
+        a.setApplicationEventPublisher(event -> {
+            var session = ((AbstractSessionEvent) event).getSession();
+            events.add(event.getClass().getSimpleName() + " " + session.getAttribute("cart"));
+            if (events.size() == 1) {
+                throw new IllegalStateException("A listener that fails must not stop later events.");
+            }
+        });
+        a.start();
+        try (var context = new GenericApplicationContext()) {
+            context.registerBean(ElastickvSessionRepository.class, () -> b);
+            var adapter = new SessionEventHttpSessionListenerAdapter(List.of(recorder(servletEvents)));
+            adapter.setServletContext(new MockServletContext());
+            context.addApplicationListener(adapter);
+            context.refresh();
+            await().atMost(TIMEOUT)
+                    .until(() -> a.events().isSubscribed() && b.events().isSubscribed());
+
+            var user = saved("cart", "tea");
+            logIn(a, user, "ann");
+            user.setAttribute("cart", "more tea");
+            a.save(user);
+            b.deleteById(user.getId());
+            a.deleteById(user.getId());
+            var idle = saved("cart", "milk");
+            // The session is created with a long timeout, so that a slow save cannot arrive after the expiry.
+            client.map(map, Codecs.utf8(), Codecs.bytes())
+                    .expire("{" + idle.getId() + "}", Expiry.after(Duration.ofMillis(100)));
+
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                assertThat(events)
+                        .containsExactlyInAnyOrder(
+                                "SessionCreatedEvent tea",
+                                "SessionDeletedEvent more tea",
+                                "SessionCreatedEvent milk",
+                                "SessionExpiredEvent milk");
+                assertThat(servletEvents)
+                        .containsExactlyInAnyOrder(
+                                "created tea", "destroyed more tea", "created milk", "destroyed milk");
+            });
+        } finally {
+            a.stop();
+        }
+        assertThat(b.isRunning()).isFalse();
+    }
+
+    private static HttpSessionListener recorder(List<String> events) {
+        return new HttpSessionListener() {
+            @Override
+            public void sessionCreated(HttpSessionEvent event) {
+                events.add("created " + event.getSession().getAttribute("cart"));
+            }
+
+            @Override
+            public void sessionDestroyed(HttpSessionEvent event) {
+                events.add("destroyed " + event.getSession().getAttribute("cart"));
+            }
+        };
+    }
+}
