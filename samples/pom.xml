@@ -38,6 +38,11 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-jgroups-raft</artifactId>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-status</artifactId>
+            <version>${project.version}</version>
+        </dependency>
         <!-- Overrides the test scope of the parent POM. -->
         <dependency>
             <groupId>org.jgroups</groupId>

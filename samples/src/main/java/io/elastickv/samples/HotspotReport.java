@@ -1,39 +1,39 @@
 package io.elastickv.samples;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.elastickv.api.ClusterStatus;
 import io.elastickv.api.OperationInfo;
-import io.elastickv.cli.internal.HeatHistory;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.elastickv.status.internal.Assets;
+import io.elastickv.status.internal.Json;
+import io.elastickv.status.internal.OperationJson;
+import io.elastickv.status.internal.TrafficHistory;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A self-contained HTML report on a cluster under load. The report shows a heat map of the slots over time, a timeline
- * of the placement operations, the load of each node, and the throughput and latency. Only {@link #mark} is
- * thread-safe.
+ * of the placement operations, the load of each node, and the throughput and latency. The charts are drawn by the same
+ * script as the charts of the status page. Only {@link #mark} is thread-safe.
  */
 final class HotspotReport {
 
     private static final String TEMPLATE = "hotspot-report.html";
-    private static final String PLACE = "/*DATA*/null";
 
     /** A row of the summary table at the top of the report. */
     record Line(List<String> cells) {}
 
     private record Mark(Instant time, String text) {}
 
+    private record Traffic(Instant from, Instant to, double opsPerSecond, double p99Millis) {}
+
     private final String title;
-    private final HeatHistory heat;
+    private final TrafficHistory heat = new TrafficHistory(Duration.ofDays(1));
     private final Map<String, Map<Instant, Double>> nodes = new TreeMap<>();
-    private final Map<Instant, double[]> traffic = new TreeMap<>();
+    private final List<Traffic> traffic = new ArrayList<>();
     private final List<Mark> marks = new CopyOnWriteArrayList<>();
     private final List<OperationInfo> operations = new ArrayList<>();
     private final List<Line> lines = new ArrayList<>();
@@ -42,12 +42,10 @@ final class HotspotReport {
     /**
      * Creates an empty report.
      *
-     * @param heat the data of the heat map, to which the caller may continue to add rows
      * @param headings the column headings of the summary table
      */
-    HotspotReport(String title, HeatHistory heat, String... headings) {
+    HotspotReport(String title, String... headings) {
         this.title = title;
-        this.heat = heat;
         this.headings = List.of(headings);
     }
 
@@ -64,9 +62,20 @@ final class HotspotReport {
         nodes.computeIfAbsent(node, unseen -> new TreeMap<>()).put(time, load);
     }
 
-    /** Records the throughput and latency of the second that ends at the given time. */
-    void traffic(Instant time, double opsPerSecond, double p99Millis) {
-        traffic.put(time, new double[] {opsPerSecond, p99Millis});
+    /** Records the load of each slot and the shard boundaries at the given time. */
+    void slots(Instant time, double[] slotLoads, List<? extends ClusterStatus.Shard> shards) {
+        heat.add(time.toEpochMilli(), slotLoads, shards);
+    }
+
+    /**
+     * Records the throughput and latency of an interval. If the interval does not start at the end of the previous
+     * interval, the charts show a gap.
+     */
+    void traffic(Instant from, Instant to, double opsPerSecond, double p99Millis) {
+        if (!traffic.isEmpty() && from.isAfter(traffic.get(traffic.size() - 1).to())) {
+            heat.interrupt();
+        }
+        traffic.add(new Traffic(from, to, opsPerSecond, p99Millis));
     }
 
     /** Adds an annotation that describes a step of the demo. May be called from any thread. */
@@ -82,9 +91,10 @@ final class HotspotReport {
 
     /** Returns the report as an HTML page. */
     String html() {
-        String template = template();
-        int at = template.indexOf(PLACE);
-        return template.substring(0, at) + json() + template.substring(at + PLACE.length());
+        return Assets.read(HotspotReport.class, TEMPLATE)
+                .replace("/*STYLE*/", Assets.style())
+                .replace("/*CHARTS*/", Assets.charts())
+                .replace("/*DATA*/null", json());
     }
 
     /** Returns an SVG heat map of the node loads that have been recorded so far. */
@@ -94,31 +104,9 @@ final class HotspotReport {
         return NodeHeatMap.draw(heading, nodes, notes, operations);
     }
 
-    private static String template() {
-        try (InputStream in = HotspotReport.class.getResourceAsStream(TEMPLATE)) {
-            if (in == null) {
-                throw new IllegalStateException("the jar lacks " + TEMPLATE);
-            }
-            return new String(in.readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private Instant start() {
-        return heat.rows().isEmpty() ? Instant.EPOCH : heat.rows().get(0).time();
-    }
-
     private String json() {
-        Json json = new Json();
-        long start = start().toEpochMilli();
-        json.object()
-                .name("title")
-                .text(title)
-                .name("start")
-                .number(start)
-                .name("columns")
-                .number(heat.columns());
+        Json json = new Json().object();
+        json.name("title").text(title);
         json.name("headings").array();
         headings.forEach(json::text);
         json.end().name("lines").array();
@@ -127,137 +115,29 @@ final class HotspotReport {
             line.cells().forEach(json::text);
             json.end();
         }
-        json.end().name("heat").array();
-        for (HeatHistory.Row row : heat.rows()) {
-            json.array().number(row.time().toEpochMilli() - start);
-            for (double load : row.loads()) {
-                json.number(Math.round(load));
-            }
-            json.end();
-        }
-        json.end().name("nodes").array();
+        heat.write(json.end().name("heat"), Long.MIN_VALUE);
+        json.name("nodes").array();
         nodes.forEach((node, loads) -> {
             json.object().name("name").text(node).name("loads").array();
-            loads.forEach((time, load) -> json.array()
-                    .number(time.toEpochMilli() - start)
-                    .decimal(load)
-                    .end());
+            loads.forEach((time, load) ->
+                    json.array().number(time.toEpochMilli()).decimal(load).end());
             json.end().end();
         });
         json.end().name("traffic").array();
-        traffic.forEach((time, values) -> json.array()
-                .number(time.toEpochMilli() - start)
-                .number(Math.round(values[0]))
-                .decimal(values[1])
-                .end());
+        for (Traffic interval : traffic) {
+            json.object();
+            json.name("from").number(interval.from().toEpochMilli());
+            json.name("to").number(interval.to().toEpochMilli());
+            json.name("ops").number(Math.round(interval.opsPerSecond()));
+            json.name("p99").decimal(interval.p99Millis());
+            json.end();
+        }
         json.end().name("marks").array();
-        marks.forEach(mark -> json.array()
-                .number(mark.time().toEpochMilli() - start)
-                .text(mark.text())
-                .end());
+        for (Mark mark : marks) {
+            json.array().number(mark.time().toEpochMilli()).text(mark.text()).end();
+        }
         json.end().name("operations").array();
-        operations.forEach(operation -> operation(json, operation, start));
-        json.end().end();
-        return json.toString();
-    }
-
-    private static void operation(Json json, OperationInfo operation, long start) {
-        json.object().name("id").number(operation.id());
-        json.name("kind").text(operation.kind().name());
-        json.name("what").text(operation.what());
-        json.name("why").text(operation.reason());
-        json.name("by").text(operation.by());
-        json.name("note").text(operation.note());
-        json.name("outcome").text(operation.outcome().name());
-        json.name("from").number(operation.started().toEpochMilli() - start);
-        operation.ended().ifPresent(end -> json.name("to").number(end.toEpochMilli() - start));
-        operation
-                .slots()
-                .ifPresent(slots -> json.name("slots")
-                        .array()
-                        .number(slots.first())
-                        .number(slots.last())
-                        .end());
-        json.end();
-    }
-
-    /**
-     * Writes JSON that is safe to embed in an HTML script element. Strings are escaped so that they cannot close the
-     * element.
-     */
-    private static final class Json {
-
-        private final StringBuilder text = new StringBuilder();
-        private final StringBuilder open = new StringBuilder();
-        private boolean first = true;
-
-        private void comma() {
-            if (!first) {
-                text.append(',');
-            }
-            first = false;
-        }
-
-        private Json open(char opening, char closing) {
-            comma();
-            text.append(opening);
-            open.append(closing);
-            first = true;
-            return this;
-        }
-
-        Json object() {
-            return open('{', '}');
-        }
-
-        Json array() {
-            return open('[', ']');
-        }
-
-        Json end() {
-            text.append(open.charAt(open.length() - 1));
-            open.setLength(open.length() - 1);
-            first = false;
-            return this;
-        }
-
-        Json name(String name) {
-            text(name);
-            text.append(':');
-            first = true;
-            return this;
-        }
-
-        Json number(long value) {
-            comma();
-            text.append(value);
-            return this;
-        }
-
-        Json decimal(double value) {
-            comma();
-            text.append(Double.isFinite(value) ? String.format(Locale.ROOT, "%.3f", value) : "null");
-            return this;
-        }
-
-        Json text(String value) {
-            comma();
-            text.append('"');
-            for (int i = 0; i < value.length(); i++) {
-                char c = value.charAt(i);
-                if (c < ' ' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' || c >= 0x7f) {
-                    text.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-                } else {
-                    text.append(c);
-                }
-            }
-            text.append('"');
-            return this;
-        }
-
-        @Override
-        public String toString() {
-            return text.toString();
-        }
+        operations.forEach(operation -> OperationJson.write(json, operation));
+        return json.end().end().toString();
     }
 }

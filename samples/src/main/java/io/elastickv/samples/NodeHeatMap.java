@@ -22,6 +22,7 @@ final class NodeHeatMap {
     private static final int NODE_HEIGHT = 30;
     private static final int LANE_HEIGHT = 20;
     private static final int SWATCH_WIDTH = 56;
+    private static final Duration MAX_INTERVAL = Duration.ofSeconds(3);
     private static final String INK = "#1f2328";
 
     /** The color at index {@code i} is for loads from {@code LOWER_BOUNDS[i]} times the mean up to the next bound. */
@@ -54,7 +55,7 @@ final class NodeHeatMap {
      *
      * @param title the heading of the picture
      * @param loads for each node, its load as a multiple of the mean, ordered by time; a sample is drawn from the time
-     *     of the previous sample
+     *     of the previous sample, unless there is a gap of more than three seconds
      * @param notes labels for vertical lines, by time
      * @param operations the operations to mark, each at the time when it ended
      */
@@ -101,11 +102,13 @@ final class NodeHeatMap {
         int y = TOP;
         for (Map.Entry<String, Map<Instant, Double>> node : loads.entrySet()) {
             text(LEFT - 10, y + NODE_HEIGHT / 2 + 3, "end", "node " + node.getKey());
-            double left = LEFT;
+            Instant previous = start;
             for (Map.Entry<Instant, Double> sample : node.getValue().entrySet()) {
-                double right = x(sample.getKey());
+                Instant time = sample.getKey();
+                double left = x(time.isAfter(previous.plus(MAX_INTERVAL)) ? time.minusSeconds(1) : previous);
+                double right = x(time);
                 box("load", left, y, right - left, NODE_HEIGHT - 2, color(sample.getValue()));
-                left = right;
+                previous = time;
             }
             y += NODE_HEIGHT;
         }

@@ -5,7 +5,6 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.OperationInfo;
-import io.elastickv.cli.internal.HeatHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,15 +20,14 @@ import java.util.function.Supplier;
 final class Recorder {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    private static final int COLUMNS = 128;
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private final Supplier<ClusterView> cluster;
-    private final HeatHistory heat = new HeatHistory(COLUMNS);
     private final HotspotReport report;
     private final Instant begin = Instant.now();
     private final Map<Long, OperationInfo> operations = new TreeMap<>();
     private double hottest = Double.NaN;
-    private long nextNanos = System.nanoTime();
+    private Instant previousEnd = Instant.EPOCH;
 
     /**
      * Creates a recorder.
@@ -40,7 +38,7 @@ final class Recorder {
      */
     Recorder(Supplier<ClusterView> cluster, String title, String... headings) {
         this.cluster = cluster;
-        this.report = new HotspotReport(title, heat, headings);
+        this.report = new HotspotReport(title, headings);
     }
 
     /**
@@ -48,15 +46,20 @@ final class Recorder {
      * load generator {@code storm} as they were at the start of the interval.
      */
     void second(Storm storm, Storm.Counts before) throws InterruptedException {
-        nextNanos = Math.max(nextNanos + 1_000_000_000L, System.nanoTime() + 1_000_000L);
-        long wait = nextNanos - System.nanoTime();
-        TimeUnit.NANOSECONDS.sleep(Math.max(1, wait));
+        // If the caller did something else for most of the interval, start a new interval and leave a gap. Otherwise,
+        // the sample would measure only a few milliseconds.
+        Instant called = Instant.now();
+        Duration elapsed = Duration.between(previousEnd, called);
+        boolean continues = !elapsed.isNegative() && elapsed.compareTo(INTERVAL.dividedBy(2)) < 0;
+        Instant from = continues ? previousEnd : called;
+        TimeUnit.NANOSECONDS.sleep(Duration.between(called, from.plus(INTERVAL)).toNanos());
         Instant now = Instant.now();
         Storm.Span span = before.until(storm.counts());
-        report.traffic(now, span.opsPerSecond(), span.p99Millis());
+        previousEnd = now;
+        report.traffic(from, now, span.opsPerSecond(), span.p99Millis());
         ClusterView view = cluster.get();
         try {
-            heat.add(now, view.slotLoads(TIMEOUT));
+            report.slots(now, view.slotLoads(TIMEOUT), view.status().shards());
             ClusterLoads loads = view.loads(TIMEOUT);
             hottest = 0;
             for (NodeLoadInfo node : loads.nodes()) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
-import io.elastickv.cli.internal.HeatHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +17,7 @@ final class HotspotReportTest {
 
     private static final Instant START = Instant.ofEpochMilli(1_700_000_000_000L);
 
-    private final HeatHistory heat = new HeatHistory(4);
-    private final HotspotReport report = new HotspotReport("A <storm> & more", heat, "storm", "ops/s");
+    private final HotspotReport report = new HotspotReport("A <storm> & more", "storm", "ops/s");
 
     private static OperationInfo split(String reason) {
         return new OperationInfo(
@@ -39,29 +38,40 @@ final class HotspotReportTest {
     void allThatItWasToldIsInThePage() {
         double[] slots = new double[16384];
         slots[100] = 1234.4;
-        heat.add(START, slots);
+        ShardInfo shard = new ShardInfo(
+                3, List.of(new SlotRange(0, 16383)), 1, List.of("n1"), Optional.of("n1"), 1, ShardInfo.State.SERVING);
+        report.slots(START, slots, List.of(shard));
         report.line("zipf", "12.3k");
         report.node(START, "n1", 1.25);
-        report.traffic(START, 1234.5, 3.25);
+        report.traffic(START, START.plusSeconds(1), 1234.5, 3.25);
         report.mark(START.plusSeconds(1), "automation on");
         report.operations(List.of(split("at 1.8 of the mean")));
 
         assertThat(report.html())
                 .startsWith("<!DOCTYPE html>")
-                .contains("\"heat\":[[0,1234,0,0,0]]")
+                .contains("\"bands\":[1234,0,0,", "\"shards\":[[0,3]]")
                 .contains("\"lines\":[[\"zipf\",\"12.3k\"]]")
-                .contains("\"nodes\":[{\"name\":\"n1\",\"loads\":[[0,1.250]]}]")
-                .contains("\"traffic\":[[0,1235,3.250]]")
-                .contains("\"marks\":[[1000,\"automation on\"]]")
-                .contains("\"from\":1500,\"to\":1750,\"slots\":[100,199]")
-                .contains("\"start\":1700000000000,\"columns\":4")
-                .doesNotContain("/*DATA*/");
+                .contains("\"nodes\":[{\"name\":\"n1\",\"loads\":[[1700000000000,1.250]]}]")
+                .contains("\"ops\":1235,\"p99\":3.250")
+                .contains("\"marks\":[[1700000001000,\"automation on\"]]")
+                .contains("\"from\":1700000001500,\"to\":1700000001750,\"slots\":[100,199]")
+                .doesNotContain("/*DATA*/", "/*STYLE*/", "/*CHARTS*/");
+    }
+
+    @Test
+    void aPauseBetweenTwoIntervalsIsAGapInTheHeatMap() {
+        for (int second : new int[] {1, 3}) {
+            Instant end = START.plusSeconds(second);
+            report.traffic(end.minusSeconds(1), end, 100, 1);
+            report.slots(end, new double[16384], List.of());
+        }
+        assertThat(report.html()).contains("\"from\":1700000002000,\"to\":1700000003000,\"bands\"");
     }
 
     @Test
     void itLoadsNothingFromAnywhere() {
         assertThat(report.html()).doesNotContainPattern("(src|href)=").doesNotContain("@import", "fetch(", "url(");
-        assertThat(report.html().replace("http://www.w3.org/2000/svg", "")).doesNotContain("http");
+        assertThat(report.html()).doesNotContain("http");
     }
 
     @Test

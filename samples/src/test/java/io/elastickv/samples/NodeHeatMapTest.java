@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.OperationInfo.Kind;
 import io.elastickv.api.OperationInfo.Outcome;
-import io.elastickv.cli.internal.HeatHistory;
 import java.io.StringReader;
 import java.time.Instant;
 import java.util.List;
@@ -24,7 +23,7 @@ final class NodeHeatMapTest {
 
     private static final Instant START = Instant.ofEpochSecond(1_700_000_000L);
 
-    private final HotspotReport report = new HotspotReport("unused", new HeatHistory(4));
+    private final HotspotReport report = new HotspotReport("unused");
 
     private List<String> select(String xpath) throws XPathExpressionException {
         var svg = new InputSource(new StringReader(report.heatMap("A <hot> & busy shard")));
@@ -45,6 +44,14 @@ final class NodeHeatMapTest {
         report.node(START.plusSeconds(1), "n2", 0.1);
         report.node(START.plusSeconds(2), "n1", 1.0);
         report.node(START.plusSeconds(2), "n2", 1.0);
+    }
+
+    @Test
+    void aSampleIsNotStretchedOverAGap() throws Exception {
+        report.node(START.plusSeconds(1), "n1", 1);
+        report.node(START.plusSeconds(10), "n1", 1);
+
+        assertThat(select("//*[@class='load']/@x")).containsExactly("130.0", "760.0");
     }
 
     @Test

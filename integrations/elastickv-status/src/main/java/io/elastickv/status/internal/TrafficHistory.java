@@ -34,10 +34,16 @@ public final class TrafficHistory {
     private final long retentionMillis;
     private final Deque<Sample> samples = new ArrayDeque<>();
     private final RateEstimator[] estimators = new RateEstimator[BANDS];
+    private boolean interrupted;
 
     /** Creates an empty history that keeps each sample for the given time. */
     public TrafficHistory(Duration retention) {
         this.retentionMillis = retention.toMillis();
+    }
+
+    /** Records that sampling was interrupted, so that the next sample follows a gap even if the gap is short. */
+    public synchronized void interrupt() {
+        interrupted = true;
     }
 
     /**
@@ -49,7 +55,8 @@ public final class TrafficHistory {
      */
     public synchronized void add(long nowMillis, double[] slotLoads, List<? extends ClusterStatus.Shard> shards) {
         Sample previous = samples.peekLast();
-        boolean afterGap = previous == null || nowMillis - previous.toMillis() > MAX_INTERVAL_MILLIS;
+        boolean afterGap = interrupted || previous == null || nowMillis - previous.toMillis() > MAX_INTERVAL_MILLIS;
+        interrupted = false;
         long fromMillis = previous == null || afterGap ? nowMillis - FIRST_INTERVAL_MILLIS : previous.toMillis();
         int[] bands = new int[BANDS];
         for (int band = 0; band < BANDS; band++) {
