@@ -1,0 +1,118 @@
+package io.elastickv.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Fence;
+import io.elastickv.api.LockHolder;
+import io.elastickv.api.LockInfo;
+import io.elastickv.api.MapInfo;
+import io.elastickv.api.UnavailableException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests when the page queries the cluster, and what the page reports if the answers are late, missing or large. */
+final class StatusPageTest {
+
+    private final FakeNode fake = new FakeNode();
+    private final AtomicLong clock = new AtomicLong(1_000_000);
+    private final StatusPage page = new StatusPage(fake.node(), clock::get, Runnable::run);
+
+    private JsonNode data(String filter) throws IOException {
+        return new ObjectMapper().readTree(page.json(0, filter));
+    }
+
+    @Test
+    void queriesRunOnlyOnRequestAndAreSharedByAllViewers() {
+        assertThat(page.html()).startsWith("<!DOCTYPE html>").matches("\\p{ASCII}*");
+        assertThat(fake.calls("cluster") + fake.calls("admin")).isZero();
+
+        for (int second = 0; second < 12; second++) {
+            for (int viewer = 0; viewer < 20; viewer++) {
+                page.json(0, "viewer " + viewer);
+            }
+            clock.addAndGet(1_000);
+        }
+        assertThat(List.of("slotLoads", "loads", "locks", "memory", "maps"))
+                .map(fake::calls)
+                .containsExactly(12, 12, 4, 4, 2);
+    }
+
+    @Test
+    void aQueryThatDoesNotEndNeitherBlocksThePageNorIsStartedAgain() {
+        List<Runnable> neverRun = new ArrayList<>();
+        StatusPage stalled = new StatusPage(fake.node(), clock::get, neverRun::add);
+        stalled.json(0, "");
+        clock.addAndGet(60_000);
+
+        assertThat(stalled.json(0, "")).contains("\"id\":\"0123\"", "\"maps\":{}");
+        assertThat(neverRun).hasSize(5);
+    }
+
+    @Test
+    void aFailedSectionKeepsItsDataAndRecovers() throws IOException {
+        fake.answer("maps", () -> List.of(new MapInfo("carts", 1, 2, false)));
+        data("");
+        fake.answer("maps", () -> {
+            throw new UnavailableException("no majority");
+        });
+        clock.addAndGet(10_000);
+
+        JsonNode failed = data("");
+        assertThat(failed.findValuesAsText("error")).containsExactly("no majority");
+        assertThat(failed.at("/maps/rows/0/name").asText()).isEqualTo("carts");
+        assertThat(failed.at("/maps/asOf").asLong()).isEqualTo(1_000_000);
+        assertThat(failed.at("/locks/asOf").asLong()).isEqualTo(1_010_000);
+
+        fake.answer("maps", List::of);
+        clock.addAndGet(10_000);
+        assertThat(data("").findValues("error")).isEmpty();
+    }
+
+    @Test
+    void longListsAreTruncatedAndCanBeSearched() throws IOException {
+        LockHolder holder = new LockHolder("n1", new Fence("lock", Long.MAX_VALUE), 1, Bytes.empty());
+        fake.answer(
+                "maps",
+                () -> IntStream.range(0, 5_000)
+                        .mapToObj(i -> new MapInfo("Map-" + i + ".", 1, i, false))
+                        .toList());
+        fake.answer(
+                "locks",
+                () -> IntStream.range(0, 5_000)
+                        .mapToObj(i -> new LockInfo("lock-" + i, Collections.nCopies(1_000, holder), i))
+                        .toList());
+
+        assertThat(page.json(0, "")).hasSizeLessThan(50_000);
+        JsonNode all = data("");
+        assertThat(all.at("/maps/total").asInt()).isEqualTo(5_000);
+        assertThat(all.at("/maps/rows/0/name").asText()).isEqualTo("Map-4999.");
+        assertThat(all.at("/locks/rows/0/waiters").asInt()).isEqualTo(4_999);
+        assertThat(all.at("/locks/rows/0/holderCount").asInt()).isEqualTo(1_000);
+        assertThat(all.at("/locks/rows/0/holders/0/token").textValue()).isEqualTo("9223372036854775807");
+        assertThat(data("mAP-7.").at("/maps/rows").findValuesAsText("name")).containsExactly("Map-7.");
+    }
+
+    @Test
+    void namesSurviveTheEncodingAndContainNoMarkup() throws IOException {
+        String name = "</script>\"\\\n\u2028 gr\u00fc\u00dfe \ud83d\ude00";
+        fake.answer("maps", () -> List.of(new MapInfo(name, 1, 2, false)));
+
+        assertThat(page.json(0, "")).matches("[ -~&&[^<>]]*");
+        assertThat(data("").at("/maps/rows/0/name").asText()).isEqualTo(name);
+    }
+
+    @Test
+    void binaryAndLongKeysArePrintable() {
+        assertThat(StatusJson.printable(Bytes.copyOf(new byte[] {'a', (byte) 0xff, (byte) 0xc3, (byte) 0xa4})))
+                .isEqualTo("a\\xff\u00e4");
+        assertThat(StatusJson.printable(Bytes.utf8("k".repeat(1_000)))).isEqualTo("k".repeat(120) + "...");
+    }
+}
