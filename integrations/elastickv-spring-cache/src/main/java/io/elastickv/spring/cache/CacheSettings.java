@@ -1,17 +1,15 @@
 package io.elastickv.spring.cache;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
-import org.springframework.core.serializer.support.DeserializingConverter;
-import org.springframework.core.serializer.support.SerializingConverter;
-import org.springframework.util.ClassUtils;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings that determine how a cache stores its entries. Instances are immutable.
@@ -23,44 +21,55 @@ import org.springframework.util.ClassUtils;
  * }</pre>
  */
 public final class CacheSettings {
-    private static final long UNBOUNDED = Long.MAX_VALUE;
+    static final long UNBOUNDED = Long.MAX_VALUE;
 
-    private final Codec<Object> values;
-    private final Expiry expiry;
-    private final long maxSize;
-    private final boolean nullValues;
-    private final boolean hashTags;
+    /** The values of the settings. An instance is modified only before a {@code CacheSettings} object refers to it. */
+    private static final class Options implements Cloneable {
+        Codec<Object> values = new SerializedValues();
 
-    private CacheSettings(Codec<Object> values, Expiry expiry, long maxSize, boolean nullValues, boolean hashTags) {
-        this.values = values;
-        this.expiry = expiry;
-        this.maxSize = maxSize;
-        this.nullValues = nullValues;
-        this.hashTags = hashTags;
+        @Nullable
+        Duration timeToLive;
+
+        @Nullable
+        Duration timeToIdle;
+
+        long maxSize = UNBOUNDED;
+        long maxBytes = UNBOUNDED;
+        Duration maxLoadWait = Duration.ofSeconds(30);
+        boolean nullValues = true;
+        boolean hashTags = true;
+        boolean backgroundWrites;
+
+        Options copy() {
+            try {
+                return (Options) clone();
+            } catch (CloneNotSupportedException e) {
+                throw new AssertionError(e);
+            }
+        }
+    }
+
+    private final Options options;
+
+    private CacheSettings(Options options) {
+        this.options = options;
+    }
+
+    private CacheSettings with(Consumer<Options> change) {
+        Options changed = options.copy();
+        change.accept(changed);
+        return new CacheSettings(changed);
     }
 
     /**
-     * Returns the default settings. Entries do not expire, the size is unbounded, null values are cached, and values
-     * are stored with Java serialization.
+     * Returns the default settings. Entries do not expire, and null values are cached. A cache has no size limit of its
+     * own, but shrinks when the memory of a node becomes scarce. Values are stored with Java serialization, and must be
+     * records or implement {@link java.io.Serializable}.
      *
      * @return the default settings
      */
     public static CacheSettings defaults() {
-        var writer = new SerializingConverter();
-        // Look up the class loader on the calling thread. Values may later be deserialized on the node's threads, whose
-        // class loader may not see the application's classes.
-        var reader = new DeserializingConverter(ClassUtils.getDefaultClassLoader());
-        Codec<Object> values = Codecs.of(
-                "Serializable",
-                value -> {
-                    byte[] bytes = writer.convert(value);
-                    // Deserialize the value at once, so that a value that can be serialized but not deserialized is
-                    // rejected before it is stored.
-                    Objects.requireNonNull(reader.convert(bytes), "The value would be deserialized as null.");
-                    return Bytes.copyOf(bytes);
-                },
-                bytes -> reader.convert(bytes.toByteArray()));
-        return new CacheSettings(values, Expiry.never(), UNBOUNDED, true, true);
+        return new CacheSettings(new Options());
     }
 
     /**
@@ -73,7 +82,7 @@ public final class CacheSettings {
      */
     public <T> CacheSettings withValues(Class<T> type, Codec<T> codec) {
         Codec<Object> checked = Codecs.of(codec.typeName(), value -> codec.encode(type.cast(value)), codec::decode);
-        return new CacheSettings(checked, expiry, maxSize, nullValues, hashTags);
+        return with(changed -> changed.values = checked);
     }
 
     /**
@@ -84,7 +93,22 @@ public final class CacheSettings {
      * @throws IllegalArgumentException if the time is shorter than one millisecond
      */
     public CacheSettings withTimeToLive(Duration time) {
-        return new CacheSettings(values, Expiry.after(time), maxSize, nullValues, hashTags);
+        requireMillis("timeToLive", time);
+        return with(changed -> changed.timeToLive = time);
+    }
+
+    /**
+     * Returns settings under which an entry expires when no node has read or written the entry for the given time. The
+     * entry may stay up to a quarter of that time longer, so that most reads need no write. If the cache also has a
+     * time to live, reads do not keep an entry beyond the time to live.
+     *
+     * @param time the time to idle, at least one millisecond
+     * @return the new settings
+     * @throws IllegalArgumentException if the time is shorter than one millisecond
+     */
+    public CacheSettings withTimeToIdle(Duration time) {
+        requireMillis("timeToIdle", time);
+        return with(changed -> changed.timeToIdle = time);
     }
 
     /**
@@ -98,7 +122,47 @@ public final class CacheSettings {
         if (entries < 1) {
             throw new IllegalArgumentException("maxSize = " + entries + ": must be positive");
         }
-        return new CacheSettings(values, expiry, entries, nullValues, hashTags);
+        return with(changed -> changed.maxSize = entries);
+    }
+
+    /**
+     * Returns settings that limit the total length of the stored keys and values, counted for one replica. The oldest
+     * entries are evicted in the background, so the cache can exceed the limit temporarily. A value that is larger than
+     * the limit is not cached.
+     *
+     * @param bytes the maximum number of bytes
+     * @return the new settings
+     * @throws IllegalArgumentException if {@code bytes} is not positive
+     */
+    public CacheSettings withMaxBytes(long bytes) {
+        if (bytes < 1) {
+            throw new IllegalArgumentException("maxBytes = " + bytes + ": must be positive");
+        }
+        return with(changed -> changed.maxBytes = bytes);
+    }
+
+    /**
+     * Returns settings that limit how long a call with {@code sync = true} waits for another caller's load of the same
+     * key. After that time, one waiting caller on each node runs its own loader. The default is 30 seconds.
+     *
+     * @param time the longest wait, at least one millisecond
+     * @return the new settings
+     * @throws IllegalArgumentException if the time is shorter than one millisecond
+     */
+    public CacheSettings withMaxLoadWait(Duration time) {
+        requireMillis("maxLoadWait", time);
+        return with(changed -> changed.maxLoadWait = time);
+    }
+
+    /**
+     * Returns settings under which {@code put}, {@code evict} and {@code clear} never wait for the cluster. By default,
+     * these methods write in the background only for reactive callers. Reads through the same cache manager reflect a
+     * background write at once, and other nodes see the write a little later.
+     *
+     * @return the new settings
+     */
+    public CacheSettings withBackgroundWrites() {
+        return with(changed -> changed.backgroundWrites = true);
     }
 
     /**
@@ -108,7 +172,7 @@ public final class CacheSettings {
      * @return the new settings
      */
     public CacheSettings withoutNullValues() {
-        return new CacheSettings(values, expiry, maxSize, false, hashTags);
+        return with(changed -> changed.nullValues = false);
     }
 
     /**
@@ -119,28 +183,63 @@ public final class CacheSettings {
      * @return the new settings
      */
     public CacheSettings withoutHashTags() {
-        return new CacheSettings(values, expiry, maxSize, nullValues, false);
+        return with(changed -> changed.hashTags = false);
     }
 
-    DistributedMap<String, Optional<Object>> open(ElastickvNode node, String mapName) {
-        Codec<String> keys = hashTags ? Codecs.utf8() : Codecs.withoutHashTag(Codecs.utf8());
-        var map = node.map(mapName, keys, valueCodec()).withExpiry(expiry);
-        return isBounded() ? map.withMaxSize(maxSize) : map;
+    private static void requireMillis(String setting, Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofMillis(Long.MAX_VALUE)) > 0) {
+            throw new IllegalArgumentException(
+                    setting + " = " + time + ": must be at least 1 ms, and representable in milliseconds");
+        }
+    }
+
+    <V> DistributedMap<String, V> open(ElastickvNode node, String mapName, Codec<V> values) {
+        var map = node.map(mapName, keyCodec(), values).withExpiry(expiry());
+        return isBounded() ? map.withMaxSize(options.maxSize) : map;
     }
 
     boolean allowsNullValues() {
-        return nullValues;
+        return options.nullValues;
+    }
+
+    boolean writesInBackground() {
+        return options.backgroundWrites;
+    }
+
+    Codec<String> keyCodec() {
+        return options.hashTags ? Codecs.utf8() : Codecs.withoutHashTag(Codecs.utf8());
     }
 
     Codec<Optional<Object>> valueCodec() {
-        return new NullableCodec(values);
+        return new NullableCodec(options.values);
     }
 
+    /** Returns the expiry of an entry that has just been written. */
     Expiry expiry() {
-        return expiry;
+        return Stream.concat(timeToLive().stream(), timeToIdle().map(IdleExpiry::lifetime).stream())
+                .min(Duration::compareTo)
+                .map(Expiry::after)
+                .orElse(Expiry.never());
+    }
+
+    Optional<Duration> timeToLive() {
+        return Optional.ofNullable(options.timeToLive);
+    }
+
+    Optional<Duration> timeToIdle() {
+        return Optional.ofNullable(options.timeToIdle);
+    }
+
+    Duration maxLoadWait() {
+        return options.maxLoadWait;
+    }
+
+    /** Returns the limit in bytes, or {@link #UNBOUNDED}. */
+    long maxBytes() {
+        return options.maxBytes;
     }
 
     boolean isBounded() {
-        return maxSize != UNBOUNDED;
+        return options.maxSize != UNBOUNDED;
     }
 }

@@ -1,11 +1,15 @@
 package io.elastickv.spring.cache;
 
 import io.elastickv.api.ElastickvNode;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
@@ -18,10 +22,16 @@ import org.springframework.cache.CacheManager;
  *         new ElastickvCacheManager(node, CacheSettings.defaults().withTimeToLive(Duration.ofMinutes(10)));
  * }</pre>
  */
-public final class ElastickvCacheManager implements CacheManager {
+public final class ElastickvCacheManager implements CacheManager, AutoCloseable {
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
+
     private final ElastickvNode node;
     private final CacheSettings defaults;
-    private final Map<String, Cache> caches = new ConcurrentHashMap<>();
+    private final CacheMemory memory;
+    private final Map<String, MapCache> caches = new ConcurrentHashMap<>();
+
+    /** The listeners for new caches. The monitor of this list also guards the creation of caches. */
+    private final List<Consumer<String>> listeners = new ArrayList<>();
 
     /**
      * Creates a manager that uses the same settings for all caches.
@@ -43,16 +53,67 @@ public final class ElastickvCacheManager implements CacheManager {
     public ElastickvCacheManager(ElastickvNode node, CacheSettings defaults, Map<String, CacheSettings> named) {
         this.node = Objects.requireNonNull(node, "node");
         this.defaults = Objects.requireNonNull(defaults, "defaults");
-        named.forEach((name, settings) -> caches.put(name, new MapCache(node, name, settings)));
+        this.memory = new CacheMemory(node);
+        named.forEach(this::create);
     }
 
     @Override
     public Cache getCache(String name) {
-        return caches.computeIfAbsent(name, any -> new MapCache(node, name, defaults));
+        Cache cache = caches.get(name);
+        return cache != null ? cache : create(name, defaults);
+    }
+
+    private Cache create(String name, CacheSettings settings) {
+        MapCache cache;
+        List<Consumer<String>> notified;
+        synchronized (listeners) {
+            notified = caches.containsKey(name) ? List.of() : List.copyOf(listeners);
+            cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, memory));
+        }
+        notified.forEach(listener -> listener.accept(name));
+        return cache;
     }
 
     @Override
     public Collection<String> getCacheNames() {
         return Set.copyOf(caches.keySet());
+    }
+
+    /**
+     * Returns the statistics of a cache. Like {@link #getCache}, this method creates the cache if necessary.
+     *
+     * @param name the name of the cache
+     * @return the counts since this manager was created
+     */
+    public CacheStatistics statistics(String name) {
+        getCache(name);
+        return Objects.requireNonNull(caches.get(name)).statistics();
+    }
+
+    /**
+     * Passes the name of each cache to a listener once, for example to register meters. The listener is called at once
+     * for the existing caches, and later on each thread that creates a cache.
+     *
+     * @param listener receives the names of the caches
+     */
+    public void onCacheCreated(Consumer<String> listener) {
+        Objects.requireNonNull(listener, "listener");
+        Collection<String> existing;
+        synchronized (listeners) {
+            listeners.add(listener);
+            existing = getCacheNames();
+        }
+        existing.forEach(listener);
+    }
+
+    /**
+     * Waits up to ten seconds for background writes, and stops the background work of this manager. The entries stay in
+     * the cluster. Call this method before the node is closed. Spring does so if the manager is a bean.
+     */
+    @Override
+    public void close() {
+        long deadlineNanos = System.nanoTime() + CLOSE_WAIT.toNanos();
+        caches.values().forEach(cache -> cache.close(deadlineNanos));
+        memory.close();
     }
 }

@@ -1,15 +1,16 @@
 package io.elastickv.spring.cache;
 
-import io.elastickv.api.Coordination;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Grant;
-import java.util.Map;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.spring.cache.CacheEntries.Found;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,17 +21,19 @@ import org.springframework.cache.support.SimpleValueWrapper;
 final class MapCache implements Cache {
     private final String name;
     private final DistributedMap<String, Optional<Object>> map;
-    private final PendingLoads loads;
-    private final Coordination coordination;
-    private final boolean nullValues;
-    private final Map<String, CompletableFuture<Optional<Object>>> loading = new ConcurrentHashMap<>();
+    private final CacheCounters counters = new CacheCounters();
+    private final CacheEntries entries;
+    private final BackgroundWrites writes;
+    private final SharedLoads loads;
+    private final boolean alwaysInBackground;
 
-    MapCache(ElastickvNode node, String name, CacheSettings settings) {
+    MapCache(ElastickvNode node, String name, CacheSettings settings, CacheMemory memory) {
         this.name = name;
-        this.map = settings.open(node, "spring.cache." + name);
-        this.loads = new PendingLoads(node, map, settings);
-        this.coordination = node.coordination();
-        this.nullValues = settings.allowsNullValues();
+        this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
+        this.entries = new CacheEntries(node, name, settings, memory, counters);
+        this.writes = new BackgroundWrites(name, entries, counters);
+        this.loads = new SharedLoads(node, entries, writes, settings);
+        this.alwaysInBackground = settings.writesInBackground();
     }
 
     @Override
@@ -45,178 +48,190 @@ final class MapCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        return wrap(map.get(CacheKeys.text(key)));
+        return wrap(read(entries.keyOf(key)));
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        Optional<Object> value = map.get(CacheKeys.text(key)).orElse(Optional.empty());
+        Optional<Object> value =
+                Objects.requireNonNullElse(read(entries.keyOf(key)).value(), Optional.empty());
         if (type != null && value.isPresent() && !type.isInstance(value.get())) {
             throw new IllegalStateException("The value in the cache " + name + " is a "
                     + value.get().getClass().getName() + ", not a " + type.getName() + ".");
         }
-        return MapCache.<T>typed(value).orElse(null);
+        return typed(value);
     }
 
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        String at = CacheKeys.text(key);
-        return MapCache.<T>typed(map.get(at).orElseGet(() -> awaitLoad(key, at, loader)))
-                .orElse(null);
+        String at = entries.keyOf(key);
+        Optional<Object> cached = read(at).value();
+        try {
+            return typed(cached != null ? cached : loads.load(at, () -> call(key, loader)));
+        } catch (InterruptedException e) {
+            throw failed(key, loader, e);
+        }
     }
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
-        return map.async().get(CacheKeys.text(key)).thenApply(MapCache::wrap);
+        return readAsync(entries.keyOf(key)).thenApply(MapCache::wrap);
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
-        String at = CacheKeys.text(key);
-        // Before it calls the loader, this supplier reads the cache once more. Another request may have loaded the
-        // value since this request found the key missing.
-        Supplier<CompletableFuture<Optional<Object>>> load = () -> shared(
-                at,
-                () -> cachedOr(at, () -> loads.loadAsync(at, () -> loader.get().thenApply(this::stored))));
-        return cachedOr(
-                        at,
-                        () -> earlierLoad(at)
-                                .map(earlier -> earlier.thenCompose(any -> cachedOr(at, load)))
-                                .orElseGet(load))
-                .thenApply(value -> MapCache.<T>typed(value).orElse(null));
+        String at = entries.keyOf(key);
+        boolean nested = loads.isLoading(at);
+        long waitMillis = loads.waitMillis();
+        Supplier<CompletableFuture<Optional<Object>>> load = () -> loader.get().thenApply(Optional::ofNullable);
+        return readAsync(at)
+                .thenCompose(found -> {
+                    if (found.value() != null) {
+                        return completedFuture(found.value());
+                    }
+                    return nested ? load.get() : loads.loadAsync(at, load, waitMillis);
+                })
+                .thenApply(value -> MapCache.<T>typed(value));
     }
 
     @Override
     public void put(Object key, @Nullable Object value) {
-        String at = CacheKeys.text(key);
-        loads.cancel(at);
-        map.put(at, stored(value));
+        String at = entries.keyOf(key);
+        Bytes encoded = entries.encode(value);
+        if (mustNotBlock()) {
+            writes.write(at, encoded);
+        } else {
+            join(writes.applied(at));
+            entries.put(at, encoded);
+        }
     }
 
     @Override
     public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-        String at = CacheKeys.text(key);
-        while (!map.putIfAbsent(at, stored(value))) {
-            ValueWrapper other = wrap(map.get(at));
-            if (other != null) {
-                return other;
+        String at = entries.keyOf(key);
+        Bytes encoded = entries.encode(value);
+        join(writes.applied(at));
+        while (true) {
+            Found found = entries.read(at);
+            if (found.value() != null || entries.replace(at, found.version(), encoded)) {
+                return wrap(found);
             }
         }
-        return null;
     }
 
     @Override
     public void evict(Object key) {
-        evictIfPresent(key);
+        evict(key, mustNotBlock());
     }
 
     @Override
     public boolean evictIfPresent(Object key) {
-        String at = CacheKeys.text(key);
-        loads.cancel(at);
-        return map.remove(at);
+        return evict(key, ReactiveCallers.isCurrent());
+    }
+
+    private boolean evict(Object key, boolean inBackground) {
+        String at = entries.keyOf(key);
+        counters.evictions.increment();
+        if (inBackground) {
+            writes.write(at, null);
+            return false;
+        }
+        join(writes.applied(at));
+        return entries.remove(at);
     }
 
     @Override
     public void clear() {
-        loads.cancelAll();
-        map.clear();
+        clear(mustNotBlock());
     }
 
-    private CompletableFuture<Optional<Object>> cachedOr(
-            String at, Supplier<CompletableFuture<Optional<Object>>> load) {
-        return map.async()
-                .get(at)
-                .thenCompose(
-                        found -> found.map(CompletableFuture::completedFuture).orElseGet(load));
+    @Override
+    public boolean invalidate() {
+        clear(ReactiveCallers.isCurrent());
+        return false;
     }
 
-    /**
-     * Returns the load of this cache key that is already running on this node, if there is one. The value that this
-     * load returns may be stale, because the key may have been evicted after the load started and before the caller's
-     * request began. The caller should therefore only wait for the load to finish, and then read the cache again.
-     */
-    private Optional<CompletableFuture<?>> earlierLoad(String at) {
-        return Optional.ofNullable(loading.get(at));
-    }
-
-    /**
-     * Starts loading a key's value on this thread. If this node is already loading that value, returns the future of
-     * the running load instead. Requests on one node thus share a load, so at most one of them waits for the
-     * cluster-wide lock that guards the loading of the key.
-     */
-    private CompletableFuture<Optional<Object>> shared(String at, Supplier<CompletableFuture<Optional<Object>>> load) {
-        var start = new CompletableFuture<String>();
-        var mine = start.thenCompose(any -> load.get()).whenComplete((value, failure) -> loading.remove(at));
-        var running = loading.putIfAbsent(at, mine);
-        if (running != null) {
-            return running;
+    private void clear(boolean inBackground) {
+        if (inBackground) {
+            writes.clear();
+        } else {
+            join(writes.allApplied());
+            entries.clear();
         }
-        start.complete(at);
-        return mine;
     }
 
-    private Optional<Object> awaitLoad(Object key, String at, Callable<?> loader) {
+    CacheStatistics statistics() {
+        return counters.snapshot();
+    }
+
+    /** Waits for the background writes until the deadline, which is a value of {@link System#nanoTime}. */
+    void close(long deadlineNanos) {
+        writes.close(deadlineNanos);
+    }
+
+    private boolean mustNotBlock() {
+        return alwaysInBackground || ReactiveCallers.isCurrent();
+    }
+
+    private Found read(String key) {
+        var pending = writes.pending(key);
+        return counted(pending != null ? entries.decode(pending.value(), 0) : entries.read(key));
+    }
+
+    private CompletableFuture<Found> readAsync(String key) {
+        var pending = writes.pending(key);
+        return (pending != null ? completedFuture(entries.decode(pending.value(), 0)) : entries.readAsync(key))
+                .thenApply(this::counted);
+    }
+
+    private Found counted(Found found) {
+        (found.value() != null ? counters.hits : counters.misses).increment();
+        return found;
+    }
+
+    /** Waits for a future, and throws the cause of a failure. */
+    static <T> T waitFor(CompletableFuture<T> future) throws InterruptedException {
         try {
-            var earlier = earlierLoad(at);
-            if (earlier.isPresent()) {
-                earlier.get().get();
-                Optional<Optional<Object>> cached = map.get(at);
-                if (cached.isPresent()) {
-                    return cached.get();
-                }
-            }
-            return shared(at, () -> CompletableFuture.completedFuture(loadLocked(key, at, loader)))
-                    .get();
-        } catch (InterruptedException e) {
-            throw failed(key, loader, e);
+            return future.get();
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : failed(key, loader, e.getCause());
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
         }
     }
 
-    private Optional<Object> loadLocked(Object key, String at, Callable<?> loader) {
-        // The lock name contains a digest of the cache key, because the key itself may be too long for a lock name.
-        //
-        // The lock may expire while the value is being loaded. The only consequence is that the value may be loaded
-        // twice.
-        String lock = "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(at).toByteArray());
-        try (Grant grant = coordination.mutex(lock).acquire()) {
-            return map.get(at).orElseGet(() -> loads.load(at, () -> stored(call(key, loader))));
-        } catch (InterruptedException e) {
-            throw failed(key, loader, e);
-        }
-    }
-
-    private static @Nullable Object call(Object key, Callable<?> loader) {
+    private void join(CompletableFuture<Boolean> earlierWrites) {
         try {
-            return loader.call();
+            waitFor(earlierWrites);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new UnavailableException("The call was not applied, because its thread was interrupted while it"
+                    + " waited for a background write to the cache " + name + ".");
+        }
+    }
+
+    private static Optional<Object> call(Object key, Callable<?> loader) {
+        try {
+            return Optional.ofNullable(loader.call());
         } catch (Exception e) {
             throw failed(key, loader, e);
         }
     }
 
-    private static ValueRetrievalException failed(Object key, Callable<?> loader, @Nullable Throwable cause) {
+    private static ValueRetrievalException failed(Object key, Callable<?> loader, Exception cause) {
         if (cause instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
         return new ValueRetrievalException(key, loader, cause);
     }
 
-    private Optional<Object> stored(@Nullable Object value) {
-        if (value == null && !nullValues) {
-            throw new IllegalArgumentException("The cache " + name + " does not allow null values. Exclude null results"
-                    + " with @Cacheable(unless = \"#result == null\").");
-        }
-        return Optional.ofNullable(value);
+    private static @Nullable ValueWrapper wrap(Found found) {
+        return found.value() == null
+                ? null
+                : new SimpleValueWrapper(found.value().orElse(null));
     }
 
-    private static @Nullable ValueWrapper wrap(Optional<Optional<Object>> found) {
-        return found.map(value -> new SimpleValueWrapper(value.orElse(null))).orElse(null);
-    }
-
-    @SuppressWarnings("unchecked") // Spring makes the caller responsible for the type of a value.
-    private static <T> Optional<T> typed(Optional<Object> value) {
-        return (Optional<T>) value;
+    // Spring makes the caller responsible for the type of a value.
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+    private static <T> @Nullable T typed(Optional<Object> value) {
+        return (T) value.orElse(null);
     }
 }

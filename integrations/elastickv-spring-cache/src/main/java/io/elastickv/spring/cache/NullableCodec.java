@@ -4,14 +4,34 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Adds a first byte that distinguishes a cached null from a value. No byte sequence can be reserved for null, because
  * the value codec may produce any sequence.
+ *
+ * <p>In a cache that has both a time to live and a time to idle, an entry starts with a deadline: the byte 2, followed
+ * by the end of the time to live as eight bytes of milliseconds since the epoch.
  */
 record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
     private static final byte NULL = 0;
     private static final byte VALUE = 1;
+    private static final byte DEADLINE = 2;
+    private static final int DEADLINE_BYTES = 1 + Long.BYTES;
+
+    static Bytes withDeadline(Bytes entry, long epochMillis) {
+        return Bytes.copyOf(ByteBuffer.allocate(DEADLINE_BYTES + entry.length())
+                .put(DEADLINE)
+                .putLong(epochMillis)
+                .put(entry.toByteArray())
+                .array());
+    }
+
+    static OptionalLong deadlineOf(Bytes entry) {
+        return entry.length() > DEADLINE_BYTES && entry.byteAt(0) == DEADLINE
+                ? OptionalLong.of(ByteBuffer.wrap(entry.toByteArray()).getLong(1))
+                : OptionalLong.empty();
+    }
 
     @Override
     public Bytes encode(Optional<Object> value) {
@@ -24,9 +44,11 @@ record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
 
     @Override
     public Optional<Object> decode(Bytes bytes) {
-        return switch (bytes.byteAt(0)) {
+        int kindAt = bytes.byteAt(0) == DEADLINE ? DEADLINE_BYTES : 0;
+        return switch (bytes.byteAt(kindAt)) {
             case NULL -> Optional.empty();
-            case VALUE -> Optional.of(values.decode(Bytes.copyOf(bytes.toByteArray(), 1, bytes.length() - 1)));
+            case VALUE ->
+                Optional.of(values.decode(Bytes.copyOf(bytes.toByteArray(), kindAt + 1, bytes.length() - kindAt - 1)));
             default -> throw new IllegalArgumentException("The stored bytes are not a Spring cache entry.");
         };
     }

@@ -1,6 +1,7 @@
 package io.elastickv.spring.cache;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
@@ -10,14 +11,15 @@ import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.internal.SlotTags;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /**
  * Prevents a slow cache load from storing a value that has been invalidated in the meantime (ADR 0037). Thread-safe.
@@ -27,6 +29,8 @@ import java.util.function.Supplier;
  * first delete the marker and thereby cancel the load. Concurrent loads of a key share one marker.
  */
 final class PendingLoads {
+    private static final Log LOG = LogFactory.getLog(PendingLoads.class);
+
     /**
      * The options for writing the marker of a load in progress. A marker expires after one hour, so a node that crashes
      * during a load does not leave the marker behind forever. If a load takes longer than that, its value is not
@@ -35,21 +39,17 @@ final class PendingLoads {
     private static final PutOptions NEW_MARKER =
             PutOptions.defaults().when(Condition.absent()).expireAfter(Duration.ofHours(1));
 
-    /** A version that no entry has, so a compare-and-set that expects this version never changes anything. */
-    private static final long UNUSED_VERSION = Long.MAX_VALUE;
-
-    /** The value that a loader returned, and whether the value was cached. */
-    private record Loaded(Optional<Object> value, boolean cached) {}
-
     private final KeyValueStore store;
-    private final DistributedMap<String, Optional<Object>> entries;
+    private final DistributedMap<String, Bytes> entries;
     private final DistributedMap<String, Bytes> markers;
-    private final CacheSettings settings;
+    private final Expiry expiry;
+    private final boolean bounded;
 
-    PendingLoads(ElastickvNode node, DistributedMap<String, Optional<Object>> entries, CacheSettings settings) {
+    PendingLoads(ElastickvNode node, DistributedMap<String, Bytes> entries, CacheSettings settings) {
         this.store = node.store();
         this.entries = entries;
-        this.settings = settings;
+        this.expiry = settings.expiry();
+        this.bounded = settings.isBounded();
         // Name the map of markers after a digest of the cache's map name. Adding a prefix to the name itself could
         // exceed the maximum length of a map name.
         UUID digest = UUID.nameUUIDFromBytes(entries.name().getBytes(UTF_8));
@@ -67,67 +67,76 @@ final class PendingLoads {
         }
     }
 
+    CompletableFuture<Boolean> cancelAsync(String key) {
+        Bytes marker = markerOf(key);
+        return store.async()
+                .metadata(marker)
+                .thenCompose(found -> found.isPresent() ? store.async().delete(marker) : completedFuture(false));
+    }
+
     void cancelAll() {
         markers.clear();
     }
 
-    /** Calls the loader, and caches its value unless the load is cancelled or the key has a value by then. */
-    Optional<Object> load(String key, Supplier<Optional<Object>> loader) {
-        Bytes marker = markerOf(key);
-        Condition unchanged = unchanged(store.execute(begin(marker)));
-        Loaded loaded;
-        try {
-            Optional<Object> value = loader.get();
-            loaded = result(value, store.execute(commit(key, value, marker, unchanged)));
-        } catch (RuntimeException e) {
-            try {
-                store.delete(marker, unchanged);
-            } catch (ElastickvException cleanup) {
-                e.addSuppressed(cleanup);
-            }
-            throw e;
-        }
-        if (settings.isBounded()) {
-            // The cache's entries are in a size-limited map, which evicts entries only after a write through the map's
-            // own methods. The loaded value bypassed those methods and was written directly to the key-value store.
-            // This compare-and-set never succeeds, and serves only to make the map evict entries if it is too large.
-            entries.compareAndSet(key, UNUSED_VERSION, Optional.empty());
-        }
-        return loaded.cached ? loaded.value : entries.get(key).orElse(loaded.value);
+    CompletableFuture<Void> cancelAllAsync() {
+        return markers.async().clear();
     }
 
-    /** The non-blocking form of {@link #load}. */
-    CompletableFuture<Optional<Object>> loadAsync(String key, Supplier<CompletableFuture<Optional<Object>>> loader) {
-        Bytes marker = markerOf(key);
+    /** Writes the marker of a load, and returns a condition that holds until the load is cancelled. */
+    Condition begin(String key) {
+        return unchanged(store.execute(beginning(markerOf(key))));
+    }
+
+    CompletableFuture<Condition> beginAsync(String key) {
+        return store.async().execute(beginning(markerOf(key))).thenApply(PendingLoads::unchanged);
+    }
+
+    /**
+     * Ends a load, and stores its value unless the load was cancelled or the entry has changed.
+     *
+     * @param version the version of the unreadable entry that the value replaces, or 0 if the entry was absent
+     * @return whether the value was stored
+     */
+    boolean commit(String key, Condition unchanged, long version, Bytes value) {
+        boolean stored = isStored(store.execute(ending(key, unchanged, version, value)));
+        if (bounded) {
+            MapTrimming.enforceMaxSize(entries);
+        }
+        return stored;
+    }
+
+    CompletableFuture<Boolean> commitAsync(String key, Condition unchanged, long version, Bytes value) {
         return store.async()
-                .execute(begin(marker))
-                .thenApply(PendingLoads::unchanged)
-                .thenCompose(unchanged -> CompletableFuture.completedFuture(key)
-                        .thenCompose(any -> loader.get())
-                        .thenCompose(value -> store.async()
-                                .execute(commit(key, value, marker, unchanged))
-                                .thenApply(done -> result(value, done)))
-                        .exceptionallyCompose(failure -> store.async()
-                                .delete(marker, unchanged)
-                                .handle((deleted, cleanup) -> failure)
-                                .thenCompose(CompletableFuture::failedFuture))
-                        .thenCompose(loaded -> finishAsync(key, loaded)));
+                .execute(ending(key, unchanged, version, value))
+                .thenApply(PendingLoads::isStored)
+                .thenCompose(stored -> bounded
+                        ? MapTrimming.enforceMaxSizeAsync(entries).thenApply(any -> stored)
+                        : completedFuture(stored));
     }
 
-    private CompletableFuture<Optional<Object>> finishAsync(String key, Loaded loaded) {
-        CompletableFuture<Boolean> counted = settings.isBounded()
-                ? entries.async().compareAndSet(key, UNUSED_VERSION, Optional.empty())
-                : CompletableFuture.completedFuture(false);
-        return counted.thenCompose(any -> loaded.cached
-                ? CompletableFuture.completedFuture(loaded.value)
-                : entries.async().get(key).thenApply(found -> found.orElse(loaded.value)));
+    /** Ends a load that stores no value. A marker that cannot be deleted is harmless and expires. */
+    void abort(String key, Condition unchanged) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            store.delete(markerOf(key), unchanged);
+        } catch (ElastickvException e) {
+            LOG.debug("A load marker of " + entries.name() + " could not be deleted. The marker will expire.", e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    CompletableFuture<Boolean> abortAsync(String key, Condition unchanged) {
+        return store.async().delete(markerOf(key), unchanged).handle((deleted, failure) -> failure == null);
     }
 
     private Bytes markerOf(String key) {
         return markers.storeKey(SlotTags.companionOf(entries.storeKey(key)));
     }
 
-    private static Batch begin(Bytes marker) {
+    private static Batch beginning(Bytes marker) {
         return Batch.builder()
                 .put(marker, Bytes.empty(), NEW_MARKER)
                 .get(marker)
@@ -139,17 +148,20 @@ final class PendingLoads {
                 begun.results().get(1).previous().orElseThrow().version());
     }
 
-    private Batch commit(String key, Optional<Object> value, Bytes marker, Condition unchanged) {
-        PutOptions ifAbsent = PutOptions.defaults().when(Condition.absent()).expiry(settings.expiry());
+    private Batch ending(String key, Condition unchanged, long version, Bytes value) {
+        Bytes marker = markerOf(key);
+        Condition asRead = version == 0 ? Condition.absent() : Condition.versionIs(version);
         return Batch.builder()
                 .require(marker, unchanged)
-                .put(entries.storeKey(key), settings.valueCodec().encode(value), ifAbsent)
+                .put(
+                        entries.storeKey(key),
+                        value,
+                        PutOptions.defaults().when(asRead).expiry(expiry))
                 .delete(marker)
                 .build();
     }
 
-    private static Loaded result(Optional<Object> value, BatchResult committed) {
-        return new Loaded(
-                value, committed.applied() && committed.results().get(0).applied());
+    private static boolean isStored(BatchResult ended) {
+        return ended.applied() && ended.results().get(0).applied();
     }
 }

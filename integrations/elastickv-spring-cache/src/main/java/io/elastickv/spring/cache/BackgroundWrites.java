@@ -1,0 +1,293 @@
+package io.elastickv.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.UnavailableException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the writes of one cache whose callers do not wait (ADR 0052). Thread-safe.
+ *
+ * <p>The writes of a key are applied in order, and a waiting write is replaced by the next write of its key. A clear
+ * starts after the running writes, and later writes start after the clear.
+ *
+ * <p>A cache may lose a value, but must not keep an outdated one. A put therefore becomes a removal if the put fails or
+ * if the queue is half full. If the queue is full, one clear replaces all waiting writes. Removals and clears are
+ * repeated until they succeed.
+ */
+final class BackgroundWrites {
+    static final int MAX_RUNNING = 256;
+    static final long MAX_BYTES = 32L << 20;
+
+    private static final int BYTES_PER_WRITE = 160;
+    private static final Executor RETRIES = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+
+    /** Ends the attempts of a manager that was abandoned together with its node. */
+    private static final long RETRY_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private static final long WAIT_SECONDS = 30;
+
+    /** Performs the writes. The methods report failures only through their futures. */
+    interface Target {
+        CompletableFuture<?> putAsync(String key, Bytes value);
+
+        CompletableFuture<?> removeAsync(String key);
+
+        CompletableFuture<?> clearAsync();
+    }
+
+    /** The effect of the unfinished writes on a key. The value is null if the writes remove the key. */
+    record Pending(@Nullable Bytes value) {}
+
+    private static final class Write {
+        /** The key, or null for a clear. */
+        final @Nullable String key;
+
+        final long createdNanos = System.nanoTime();
+
+        @Nullable
+        Bytes value;
+
+        /** Completes when the current attempt ends, or when a clear replaces this write. */
+        CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+
+        Write(@Nullable String key) {
+            this.key = key;
+        }
+    }
+
+    private final String name;
+    private final Target target;
+    private final CacheCounters counters;
+    private final RareWarning failed;
+    private final RareWarning overflowed;
+    private final RareWarning abandoned;
+
+    /** Whether no write is unfinished. Reads check this field first, so that they normally need no lock. */
+    private volatile boolean idle = true;
+
+    // The remaining fields, and the fields of the writes, are guarded by this.
+    private final Map<String, Write> waiting = new LinkedHashMap<>();
+    private final Map<String, Write> running = new HashMap<>();
+    private @Nullable Write waitingClear;
+    private @Nullable Write runningClear;
+    private long bytes;
+    private boolean closed;
+
+    BackgroundWrites(String name, Target target, CacheCounters counters) {
+        this.name = name;
+        this.target = target;
+        this.counters = counters;
+        this.failed = new RareWarning("A background write to the cache " + name + " has failed. Other nodes may read"
+                + " an outdated value until the cluster is available again and the entry is removed.");
+        this.overflowed = new RareWarning("The cache " + name + " is cleared, because too many background writes"
+                + " are waiting for the cluster.");
+        this.abandoned = new RareWarning("Background writes to the cache " + name + " were given up, so the cache may"
+                + " contain outdated values. Clear the cache when the cluster is available.");
+    }
+
+    /** Queues a put, or a removal if the value is null. */
+    void write(String key, @Nullable Bytes value) {
+        boolean full;
+        synchronized (this) {
+            idle = false;
+            Write write = waiting.get(key);
+            if (write == null) {
+                write = new Write(key);
+                waiting.put(key, write);
+                bytes += sizeOf(write);
+            }
+            dropValue(write);
+            if (value != null && bytes + value.length() > MAX_BYTES / 2) {
+                counters.skippedPuts.increment();
+            } else if (value != null) {
+                write.value = value;
+                bytes += value.length();
+            }
+            full = bytes > MAX_BYTES;
+        }
+        if (full) {
+            overflowed.log(null);
+            clear();
+        } else {
+            startWrites();
+        }
+    }
+
+    /** Queues the removal of all entries. */
+    void clear() {
+        List<CompletableFuture<Boolean>> replaced = new ArrayList<>();
+        synchronized (this) {
+            idle = false;
+            for (Write write : waiting.values()) {
+                bytes -= sizeOf(write);
+                replaced.add(write.attempt);
+            }
+            waiting.clear();
+            if (waitingClear == null) {
+                waitingClear = new Write(null);
+            }
+        }
+        startWrites();
+        replaced.forEach(attempt -> attempt.complete(true));
+    }
+
+    /** Returns what a read of the key must return, or null if no unfinished write affects the key. */
+    @Nullable
+    Pending pending(String key) {
+        if (idle) {
+            return null;
+        }
+        synchronized (this) {
+            Write last = lastWrite(key);
+            return last == null ? null : new Pending(last.value);
+        }
+    }
+
+    /** Returns a future that completes when the earlier writes of the key are applied, and fails if they fail. */
+    CompletableFuture<Boolean> applied(String key) {
+        if (idle) {
+            return completedFuture(true);
+        }
+        synchronized (this) {
+            return applied(Stream.ofNullable(lastWrite(key)));
+        }
+    }
+
+    /** Returns a future that completes when all earlier writes are applied, and fails if one of them fails. */
+    synchronized CompletableFuture<Boolean> allApplied() {
+        return applied(Stream.concat(waiting.values().stream(), running.values().stream()));
+    }
+
+    private CompletableFuture<Boolean> applied(Stream<Write> writes) {
+        return CompletableFuture.allOf(writes.map(write -> write.attempt).toArray(CompletableFuture<?>[]::new))
+                .thenCompose(any -> cleared())
+                .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
+                .exceptionally(failure -> {
+                    throw new UnavailableException(
+                            "The call was not applied, because an earlier background write to" + " the cache " + name
+                                    + " has not succeeded yet. Try again when the cluster is available.");
+                });
+    }
+
+    private synchronized CompletableFuture<Boolean> cleared() {
+        Write clear = waitingClear != null ? waitingClear : runningClear;
+        return clear == null ? completedFuture(true) : clear.attempt;
+    }
+
+    /** Waits for the unfinished writes until the deadline. Writes that fail afterwards are not repeated. */
+    void close(long deadlineNanos) {
+        try {
+            allApplied().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            abandoned.log(e);
+        }
+        synchronized (this) {
+            closed = true;
+        }
+    }
+
+    private @Nullable Write lastWrite(String key) {
+        Write last = waiting.getOrDefault(key, waitingClear);
+        return last != null ? last : running.getOrDefault(key, runningClear);
+    }
+
+    private void startWrites() {
+        List<Write> started = new ArrayList<>();
+        synchronized (this) {
+            if (runningClear == null && waitingClear == null) {
+                var candidates = waiting.entrySet().iterator();
+                while (candidates.hasNext() && running.size() < MAX_RUNNING) {
+                    var next = candidates.next();
+                    if (running.putIfAbsent(next.getKey(), next.getValue()) == null) {
+                        started.add(next.getValue());
+                        candidates.remove();
+                    }
+                }
+            } else if (runningClear == null && running.isEmpty()) {
+                runningClear = waitingClear;
+                waitingClear = null;
+                started.add(runningClear);
+            }
+            idle = running.isEmpty() && runningClear == null;
+        }
+        started.forEach(this::attempt);
+    }
+
+    private void attempt(Write write) {
+        Bytes value;
+        synchronized (this) {
+            value = write.value;
+        }
+        CompletableFuture<?> result;
+        if (write.key == null) {
+            result = target.clearAsync();
+        } else {
+            result = value == null ? target.removeAsync(write.key) : target.putAsync(write.key, value);
+        }
+        // The next write must not start on this stack, because calls to a closed node complete immediately.
+        var unused = result.isDone()
+                ? result.whenCompleteAsync((any, failure) -> ended(write, failure))
+                : result.whenComplete((any, failure) -> ended(write, failure));
+    }
+
+    private void ended(Write write, @Nullable Throwable failure) {
+        CompletableFuture<Boolean> attempt;
+        boolean retry;
+        boolean expired = System.nanoTime() - write.createdNanos > RETRY_NANOS;
+        synchronized (this) {
+            attempt = write.attempt;
+            if (failure != null && write.value != null) {
+                counters.skippedPuts.increment();
+            }
+            dropValue(write);
+            retry = failure != null && !closed && !expired;
+            if (retry) {
+                write.attempt = new CompletableFuture<>();
+            } else if (write.key == null) {
+                runningClear = null;
+            } else {
+                running.remove(write.key);
+                bytes -= sizeOf(write);
+            }
+        }
+        if (retry) {
+            RETRIES.execute(() -> attempt(write));
+        } else {
+            startWrites();
+        }
+        if (failure == null) {
+            attempt.complete(true);
+        } else {
+            (expired ? abandoned : failed).log(failure);
+            attempt.completeExceptionally(failure);
+        }
+    }
+
+    private void dropValue(Write write) {
+        if (write.value != null) {
+            bytes -= write.value.length();
+            write.value = null;
+        }
+    }
+
+    private static long sizeOf(Write write) {
+        return BYTES_PER_WRITE
+                + (write.key == null ? 0 : 2L * write.key.length())
+                + (write.value == null ? 0 : write.value.length());
+    }
+}

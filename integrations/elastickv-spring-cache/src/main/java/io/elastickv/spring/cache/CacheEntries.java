@@ -1,0 +1,290 @@
+package io.elastickv.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Limits;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Versioned;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes the entries of one cache in the cluster. Each operation has a blocking and a non-blocking form. The
+ * blocking form does not wait for a future of the node, so the form is safe on the node's callback threads.
+ * Thread-safe.
+ */
+final class CacheEntries implements BackgroundWrites.Target {
+    static final String MAP_PREFIX = "spring.cache.";
+
+    /**
+     * The result of a read.
+     *
+     * @param value the cached value, which is empty for a cached null; null if the entry is absent or unreadable
+     * @param version the version of the entry, or 0 if the entry is absent
+     */
+    @SuppressWarnings("NullableOptional") // A miss must differ from a cached null.
+    record Found(@Nullable Optional<Object> value, long version) {}
+
+    private static final Found ABSENT = new Found(null, 0);
+
+    private final String name;
+    private final CacheSettings settings;
+    private final Codec<Optional<Object>> codec;
+    private final DistributedMap<String, Bytes> map;
+    private final PendingLoads markers;
+    private final CacheMemory.Account memory;
+    private final CacheCounters counters;
+    private final @Nullable IdleExpiry idleExpiry;
+    private final RareWarning unreadable;
+
+    CacheEntries(ElastickvNode node, String name, CacheSettings settings, CacheMemory memory, CacheCounters counters) {
+        this.name = name;
+        this.settings = settings;
+        this.codec = settings.valueCodec();
+        this.map = settings.open(node, MAP_PREFIX + name, Codecs.bytes());
+        this.markers = new PendingLoads(node, map, settings);
+        this.memory = memory.open(map.name(), settings.maxBytes());
+        this.counters = counters;
+        this.idleExpiry = settings.timeToIdle()
+                .map(time ->
+                        new IdleExpiry(node, map, time, settings.timeToLive().isPresent()))
+                .orElse(null);
+        this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
+                + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
+    }
+
+    /** Returns the key of the map for a key of the application. */
+    String keyOf(Object key) {
+        String text = CacheKeys.text(key);
+        boolean tooLong =
+                text.length() > Limits.MAX_KEY_BYTES / 8 && map.storeKey(text).length() > Limits.MAX_KEY_BYTES;
+        return tooLong ? CacheKeys.digest(text) : text;
+    }
+
+    /** Returns the name of the lock for loads of a key. The name has a digest, because the key may be too long. */
+    String lockOf(String key) {
+        return "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray());
+    }
+
+    Bytes encode(@Nullable Object value) {
+        if (value == null && !settings.allowsNullValues()) {
+            throw new IllegalArgumentException("The cache " + name + " does not allow null values. Exclude null results"
+                    + " with @Cacheable(unless = \"#result == null\").");
+        }
+        Bytes encoded = codec.encode(Optional.ofNullable(value));
+        return settings.timeToIdle()
+                .flatMap(any -> settings.timeToLive())
+                .map(time -> NullableCodec.withDeadline(encoded, System.currentTimeMillis() + time.toMillis()))
+                .orElse(encoded);
+    }
+
+    /** Decodes an entry, and treats an entry that cannot be decoded as a miss. */
+    Found decode(@Nullable Bytes entry, long version) {
+        try {
+            return new Found(entry == null ? null : codec.decode(entry), version);
+        } catch (RuntimeException | LinkageError e) {
+            counters.unreadableEntries.increment();
+            unreadable.log(e);
+            return new Found(null, version);
+        }
+    }
+
+    Found read(String key) {
+        return found(key, map.getVersioned(key));
+    }
+
+    CompletableFuture<Found> readAsync(String key) {
+        return map.async().getVersioned(key).thenApply(entry -> found(key, entry));
+    }
+
+    private Found found(String key, Optional<Versioned<Bytes>> entry) {
+        if (entry.isEmpty()) {
+            return ABSENT;
+        }
+        Found found = decode(entry.get().value(), entry.get().version());
+        if (idleExpiry != null && found.value != null) {
+            idleExpiry.accessed(key, entry.get());
+        }
+        return found;
+    }
+
+    /** Stores a value. If there is no room for the value, removes the previous value, which is now outdated. */
+    void put(String key, Bytes value) {
+        markers.cancel(key);
+        try {
+            if (memory.admit(key, value).join()) {
+                map.put(key, value);
+                counters.puts.increment();
+                return;
+            }
+        } catch (OverloadedException e) {
+            memory.refused(e);
+        }
+        counters.skippedPuts.increment();
+        if (map.containsKey(key)) {
+            map.remove(key);
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> putAsync(String key, Bytes value) {
+        return markers.cancelAsync(key)
+                .thenCompose(any -> memory.admit(key, value))
+                .thenCompose(room -> room ? map.async().put(key, value).thenApply(any -> true) : completedFuture(false))
+                .exceptionally(this::refused)
+                .thenCompose(stored ->
+                        count(stored) ? completedFuture(true) : map.async().remove(key));
+    }
+
+    /**
+     * Stores a value if the entry still has the given version.
+     *
+     * @throws OverloadedException if there is no room, because the caller relies on the value being stored
+     */
+    boolean replace(String key, long version, Bytes value) {
+        if (!memory.admit(key, value).join()) {
+            counters.skippedPuts.increment();
+            throw new OverloadedException(
+                    "The cache " + name + " has no room for the value. Raise the cache's limit in bytes, or add memory"
+                            + " to the cluster.",
+                    Duration.ofSeconds(1));
+        }
+        return map.compareAndSet(key, version, value) && count(true);
+    }
+
+    boolean remove(String key) {
+        markers.cancel(key);
+        return map.remove(key);
+    }
+
+    @Override
+    public CompletableFuture<?> removeAsync(String key) {
+        return markers.cancelAsync(key).thenCompose(any -> map.async().remove(key));
+    }
+
+    void clear() {
+        markers.cancelAll();
+        map.clear();
+    }
+
+    @Override
+    public CompletableFuture<?> clearAsync() {
+        return markers.cancelAllAsync().thenCompose(any -> map.async().clear());
+    }
+
+    /**
+     * Calls the loader if the key has no readable value. Caches the loaded value if there is room, and if the key was
+     * not changed or evicted during the load. Returns the cached value if another caller has stored a value first.
+     */
+    Optional<Object> load(String key, Supplier<Optional<Object>> loader) {
+        Found before = read(key);
+        if (before.value != null) {
+            return before.value;
+        }
+        Optional<Condition> marker = Optional.empty();
+        try {
+            marker = memory.hasRoom() ? Optional.of(markers.begin(key)) : marker;
+        } catch (OverloadedException e) {
+            memory.refused(e);
+        }
+        if (marker.isEmpty()) {
+            count(false);
+            return loader.get();
+        }
+        Optional<Object> value;
+        boolean stored = false;
+        try {
+            value = loader.get();
+            Bytes encoded = encode(value.orElse(null));
+            try {
+                stored = memory.admit(key, encoded).join()
+                        ? markers.commit(key, marker.get(), before.version, encoded) && count(true)
+                        : count(false);
+            } catch (OverloadedException e) {
+                stored = count(refused(e));
+            }
+        } finally {
+            if (!stored) {
+                markers.abort(key, marker.get());
+            }
+        }
+        return stored ? value : Objects.requireNonNullElse(read(key).value, value);
+    }
+
+    /** The non-blocking form of {@link #load}. */
+    CompletableFuture<Optional<Object>> loadAsync(String key, Supplier<CompletableFuture<Optional<Object>>> loader) {
+        return readAsync(key).thenCompose(before -> {
+            if (before.value != null) {
+                return completedFuture(before.value);
+            }
+            return beginAsync(key).thenCompose(marker -> {
+                if (marker.isEmpty()) {
+                    count(false);
+                    return loader.get();
+                }
+                return completedFuture(key)
+                        .thenCompose(any -> loader.get())
+                        .thenCompose(value -> commitAsync(key, marker.get(), before.version, value))
+                        .exceptionallyCompose(failure -> markers.abortAsync(key, marker.get())
+                                .thenCompose(any -> CompletableFuture.failedFuture(failure)));
+            });
+        });
+    }
+
+    private CompletableFuture<Optional<Condition>> beginAsync(String key) {
+        if (!memory.hasRoom()) {
+            return completedFuture(Optional.empty());
+        }
+        return markers.beginAsync(key).thenApply(Optional::of).exceptionally(failure -> {
+            refused(failure);
+            return Optional.empty();
+        });
+    }
+
+    private CompletableFuture<Optional<Object>> commitAsync(
+            String key, Condition marker, long version, Optional<Object> value) {
+        Bytes encoded = encode(value.orElse(null));
+        return memory.admit(key, encoded)
+                .thenCompose(room -> room
+                        ? markers.commitAsync(key, marker, version, encoded).thenApply(stored -> stored && count(true))
+                        : completedFuture(count(false)))
+                .exceptionally(failure -> count(refused(failure)))
+                .thenCompose(stored -> stored
+                        ? completedFuture(value)
+                        : markers.abortAsync(key, marker)
+                                .thenCompose(any -> readAsync(key))
+                                .thenApply(found -> Objects.requireNonNullElse(found.value, value)));
+    }
+
+    /** Returns whether values are stored at present, as opposed to being skipped for lack of memory. */
+    boolean hasRoom() {
+        return memory.hasRoom();
+    }
+
+    /** Returns false if the failure means that the cluster had no capacity for a write, and throws otherwise. */
+    private boolean refused(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof OverloadedException overloaded) {
+            memory.refused(overloaded);
+            return false;
+        }
+        throw new CompletionException(cause);
+    }
+
+    private boolean count(boolean stored) {
+        (stored ? counters.puts : counters.skippedPuts).increment();
+        return stored;
+    }
+}

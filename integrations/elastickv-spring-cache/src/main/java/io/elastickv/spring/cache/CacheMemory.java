@@ -1,0 +1,267 @@
+package io.elastickv.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.MapInfo;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.spring.cache.NodeCapacities.Usage;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/**
+ * Keeps caches within their limits in bytes, and prevents caches from filling a node (ADR 0052). Thread-safe.
+ *
+ * <p>A background check measures the nodes and the caches, evicts entries if necessary, and grants a credit of bytes
+ * that the caches of this manager may write. The next check starts when half of the credit is spent, or after five
+ * seconds. A writer that has spent the whole credit waits for the check, so a burst cannot outrun the measurements.
+ */
+final class CacheMemory {
+    /** The share of the fullest node's capacity at which caches shrink. */
+    private static final double SHRINK_AT = 0.7;
+
+    /** The share of the fullest node's capacity at which puts are skipped. */
+    private static final double SKIP_AT = 0.8;
+
+    /** Caches that together use less than this share of a node's capacity are not worth shrinking. */
+    private static final double NEGLIGIBLE = 0.02;
+
+    private static final double SKIP_NEGLIGIBLE_AT = 0.95;
+
+    /** The number of replicas and concurrent writers that are assumed to share the remaining room of a node. */
+    private static final int WRITERS = 8;
+
+    private static final long LEAST_CREDIT = 128 << 10;
+    private static final long MOST_CREDIT = 64 << 20;
+    private static final int OVERHEAD_PER_ENTRY = 128;
+    private static final long PERIOD_MILLIS = 5_000;
+    private static final long SHRINKING_PERIOD_MILLIS = 200;
+    private static final long WRITER_WAIT_SECONDS = 5;
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Log LOG = LogFactory.getLog(CacheMemory.class);
+
+    private final ElastickvNode node;
+    private final Map<String, Account> accounts = new ConcurrentHashMap<>();
+    private final NodeCapacities capacities = new NodeCapacities();
+    private final RareWarning shrinking = new RareWarning("The caches are shrinking, because a node has used 70 % of"
+            + " its memory for data. Limit the size of the caches, or add memory to the cluster.");
+    private final RareWarning skipping = new RareWarning("Values are not cached, because a node is short of memory or"
+            + " overloaded. Delete data, or add nodes or memory to the cluster.");
+
+    private volatile boolean room = true;
+
+    // The remaining fields, and the fields of the accounts, are guarded by this.
+    private long credit = LEAST_CREDIT;
+    private long spent;
+    private long startedChecks;
+    private boolean checking;
+    private boolean closed;
+    private CompletableFuture<Boolean> nextResult = new CompletableFuture<>();
+
+    CacheMemory(ElastickvNode node) {
+        this.node = node;
+    }
+
+    /** The writes of one cache. */
+    final class Account {
+        private final long maxBytes;
+        private long unmeasuredBytes;
+        private long writtenBytes;
+        private long writtenEntries;
+
+        private Account(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        boolean hasRoom() {
+            return room;
+        }
+
+        /** Returns a future of whether an entry may be stored. The future never fails, and completes within seconds. */
+        CompletableFuture<Boolean> admit(String key, Bytes value) {
+            long bytes = (long) key.length() + value.length();
+            if (!room || bytes > maxBytes) {
+                return completedFuture(false);
+            }
+            synchronized (CacheMemory.this) {
+                spent += bytes + OVERHEAD_PER_ENTRY;
+                unmeasuredBytes += bytes;
+                writtenBytes += bytes;
+                writtenEntries++;
+                if (startedChecks == 0 || spentShare() >= 0.5) {
+                    startCheck();
+                }
+                return spentShare() <= 1 || closed
+                        ? completedFuture(true)
+                        : nextResult.copy().completeOnTimeout(true, WRITER_WAIT_SECONDS, TimeUnit.SECONDS);
+            }
+        }
+
+        /** Reports that the cluster has rejected a write of the cache. */
+        void refused(OverloadedException cause) {
+            skipping.log(cause);
+            synchronized (CacheMemory.this) {
+                if (startedChecks == 0) {
+                    startCheck();
+                }
+            }
+        }
+
+        private double spentShare() {
+            return Math.max((double) spent / credit, (double) unmeasuredBytes / Math.max(LEAST_CREDIT, maxBytes / 4));
+        }
+    }
+
+    Account open(String map, long maxBytes) {
+        return accounts.computeIfAbsent(map, any -> new Account(maxBytes));
+    }
+
+    synchronized void close() {
+        closed = true;
+        room = true;
+    }
+
+    private synchronized void startCheck() {
+        if (!checking && !closed) {
+            checking = true;
+            startedChecks++;
+            // Checks are rare and use blocking calls, so each check has a short-lived thread.
+            var thread = new Thread(null, this::check, "elastickv-cache-memory", 0, false);
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    /** Starts a check later, unless another check starts first. The timer does not keep an unused manager alive. */
+    private static void checkLater(WeakReference<CacheMemory> reference, long startedChecks, long millis) {
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    CacheMemory memory = reference.get();
+                    if (memory != null) {
+                        memory.startCheckAfter(startedChecks);
+                    }
+                });
+    }
+
+    private synchronized void startCheckAfter(long lastCheck) {
+        if (startedChecks == lastCheck) {
+            startCheck();
+        }
+    }
+
+    private void check() {
+        long spentBefore;
+        Map<String, Long> unmeasured = new HashMap<>();
+        synchronized (this) {
+            spentBefore = spent;
+            accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
+        }
+        // If the cluster cannot be measured, a full node still protects itself by rejecting writes.
+        Verdict verdict = new Verdict(true, MOST_CREDIT, false);
+        try {
+            verdict = measureAndTrim();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.debug("The memory of the caches could not be checked. The check will be repeated.", e);
+        } finally {
+            finish(verdict, spentBefore, unmeasured).complete(verdict.room);
+        }
+    }
+
+    /** The result of a check. If entries were evicted, the next check follows soon. */
+    private record Verdict(boolean room, long credit, boolean trimmed) {}
+
+    private synchronized CompletableFuture<Boolean> finish(Verdict verdict, long spentBefore, Map<String, Long> seen) {
+        checking = false;
+        room = verdict.room || closed;
+        credit = verdict.credit;
+        spent -= spentBefore;
+        accounts.forEach((map, account) -> account.unmeasuredBytes -= seen.getOrDefault(map, 0L));
+        checkLater(new WeakReference<>(this), startedChecks, verdict.trimmed ? SHRINKING_PERIOD_MILLIS : PERIOD_MILLIS);
+        CompletableFuture<Boolean> result = nextResult;
+        nextResult = new CompletableFuture<>();
+        return result;
+    }
+
+    private Verdict measureAndTrim() throws InterruptedException {
+        List<Usage> nodes = measureNodes();
+        boolean scarce = fill(nodes) >= SHRINK_AT;
+        boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
+        List<MapInfo> caches = scarce || limited ? measureCaches() : List.of();
+        long total = caches.stream()
+                .mapToLong(cache -> cache.bytes() + OVERHEAD_PER_ENTRY * cache.entries())
+                .sum();
+        boolean shrink = nodes.stream()
+                .anyMatch(usage -> usage.fill() >= SHRINK_AT && total >= NEGLIGIBLE * usage.capacityBytes());
+        Map<String, Long> limits = new HashMap<>();
+        for (MapInfo cache : caches) {
+            Account account = accounts.get(cache.name());
+            double kept = Math.min(shrink ? 0.9 : 1, account == null ? 1 : (double) account.maxBytes / cache.bytes());
+            if (kept < 1) {
+                limits.put(cache.name(), (long) (kept * cache.entries()));
+            }
+        }
+        MapTrimming.trim(node, limits, TIMEOUT);
+        if (shrink) {
+            shrinking.log(null);
+            nodes = measureNodes();
+        }
+        boolean hasRoom = fill(nodes) < (shrink ? SKIP_AT : SKIP_NEGLIGIBLE_AT);
+        if (!hasRoom) {
+            skipping.log(null);
+        }
+        long free = nodes.stream()
+                .mapToLong(usage -> (long) (SKIP_AT * usage.capacityBytes()) - usage.storedBytes())
+                .min()
+                .orElse(Long.MAX_VALUE);
+        return new Verdict(hasRoom, Math.max(LEAST_CREDIT, Math.min(MOST_CREDIT, free / WRITERS)), !limits.isEmpty());
+    }
+
+    private static double fill(List<Usage> nodes) {
+        return nodes.stream().mapToDouble(Usage::fill).max().orElse(0);
+    }
+
+    private List<Usage> measureNodes() {
+        try {
+            return capacities.estimate(node.admin().memory(TIMEOUT));
+        } catch (UnsupportedOperationException e) {
+            return List.of();
+        }
+    }
+
+    /**
+     * Measures all Spring caches of the cluster, including those that no application uses any longer. While a node runs
+     * an earlier release, estimates the caches of this manager from the average size of the written entries.
+     */
+    private List<MapInfo> measureCaches() {
+        try {
+            return node.admin().maps(TIMEOUT).stream()
+                    .filter(map -> map.name().startsWith(CacheEntries.MAP_PREFIX))
+                    .toList();
+        } catch (UnavailableException | UnsupportedOperationException e) {
+            List<MapInfo> estimates = new ArrayList<>();
+            accounts.forEach((map, account) -> {
+                long entries = MapTrimming.open(node, map, TIMEOUT).size();
+                estimates.add(new MapInfo(map, entries, entries * averageBytes(account), true));
+            });
+            return estimates;
+        }
+    }
+
+    private synchronized long averageBytes(Account account) {
+        return account.writtenBytes / Math.max(1, account.writtenEntries);
+    }
+}

@@ -1,0 +1,64 @@
+package io.elastickv.spring.cache;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Removes the oldest entries of maps through the eviction of {@link DistributedMap#withMaxSize}. */
+final class MapTrimming {
+    /** A key that no entry has, because {@link CacheKeys} never produces this text. */
+    private static final String UNUSED_KEY = "-";
+
+    private static final long POLL_MILLIS = 25;
+    private static final int SIGNIFICANT_BITS = 5;
+
+    private MapTrimming() {}
+
+    /**
+     * Makes a size-limited map check its size, which the map normally does only after writes through its own methods. A
+     * computation that leaves an absent key absent counts as such a write, but costs only a read.
+     */
+    static void enforceMaxSize(DistributedMap<String, Bytes> map) {
+        map.compute(UNUSED_KEY, (key, value) -> null);
+    }
+
+    static CompletableFuture<?> enforceMaxSizeAsync(DistributedMap<String, Bytes> map) {
+        return map.async().compute(UNUSED_KEY, (key, value) -> null);
+    }
+
+    /**
+     * Shrinks maps to at most the given numbers of entries. Eviction continues in the background after the timeout.
+     *
+     * @param limits the numbers of entries, by map name
+     */
+    static void trim(ElastickvNode node, Map<String, Long> limits, Duration timeout) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        limits.forEach((name, limit) -> {
+            if (limit == 0) {
+                open(node, name, timeout).clear();
+            } else {
+                enforceMaxSize(open(node, name, timeout).withMaxSize(rounded(limit)));
+            }
+        });
+        for (var limit : limits.entrySet()) {
+            var map = open(node, limit.getKey(), timeout);
+            while (limit.getValue() > 0 && System.nanoTime() - deadlineNanos < 0 && map.size() > limit.getValue()) {
+                Thread.sleep(POLL_MILLIS);
+            }
+        }
+    }
+
+    static DistributedMap<String, Bytes> open(ElastickvNode node, String name, Duration timeout) {
+        return node.map(name, Codecs.utf8(), Codecs.bytes()).withTimeout(timeout);
+    }
+
+    /** Rounds a limit down, because a node tracks the ages of a map's entries separately for each distinct limit. */
+    private static long rounded(long limit) {
+        int droppedBits = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(limit) - SIGNIFICANT_BITS);
+        return limit >> droppedBits << droppedBits;
+    }
+}

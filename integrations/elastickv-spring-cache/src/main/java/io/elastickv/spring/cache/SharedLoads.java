@@ -1,0 +1,196 @@
+package io.elastickv.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Coordination;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Grant;
+import io.elastickv.api.OverloadedException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the callers that miss the same key share one load. Thread-safe.
+ *
+ * <p>The first caller on a node loads the value, and the others wait. Blocking loads also take a cluster-wide lock. The
+ * waiting only saves work, so no caller depends on another caller's fate:
+ *
+ * <ul>
+ *   <li>If a load fails or is cancelled, a waiting caller runs its own loader.
+ *   <li>If a loader asks for its own key, the nested loader runs at once.
+ *   <li>If a wait takes too long, one waiting caller takes over. This ends cycles between threads or nodes.
+ * </ul>
+ */
+final class SharedLoads {
+    /** The longest wait of a thread that is itself running a loader, and may therefore be part of a cycle. */
+    private static final long NESTED_WAIT_MILLIS = 5_000;
+
+    /** The locks of the keys whose loaders the current thread is running, for all cache managers. */
+    private static final ThreadLocal<Set<String>> RUNNING = ThreadLocal.withInitial(HashSet::new);
+
+    private enum Outcome {
+        LOADED,
+        FAILED,
+        TIMED_OUT
+    }
+
+    /** One load on this node. The value is valid once the outcome is {@link Outcome#LOADED}. */
+    private static final class Load {
+        final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        volatile Optional<Object> value = Optional.empty();
+    }
+
+    private final CacheEntries entries;
+    private final BackgroundWrites writes;
+    private final Coordination coordination;
+    private final long maxWaitMillis;
+    private final Map<String, Load> loads = new ConcurrentHashMap<>();
+
+    SharedLoads(ElastickvNode node, CacheEntries entries, BackgroundWrites writes, CacheSettings settings) {
+        this.entries = entries;
+        this.writes = writes;
+        this.coordination = node.coordination();
+        this.maxWaitMillis = settings.maxLoadWait().toMillis();
+    }
+
+    /** Returns the value of a key that the caller has found missing. */
+    Optional<Object> load(String key, Supplier<Optional<Object>> loader) throws InterruptedException {
+        String lock = entries.lockOf(key);
+        if (RUNNING.get().contains(lock)) {
+            return loader.get();
+        }
+        Duration wait = Duration.ofMillis(waitMillis());
+        var mine = new Load();
+        boolean takenOver = false;
+        for (boolean first = true; !takenOver; first = false) {
+            Load other = loads.putIfAbsent(key, mine);
+            if (other == null) {
+                break;
+            }
+            Outcome outcome = MapCache.waitFor(outcomeOf(other, wait.toMillis()));
+            if (isUsable(outcome, first)) {
+                return other.value;
+            }
+            Optional<Object> cached =
+                    writes.pending(key) == null ? entries.read(key).value() : null;
+            if (cached != null) {
+                return cached;
+            }
+            takenOver = outcome == Outcome.TIMED_OUT && loads.replace(key, other, mine);
+        }
+        Optional<Object> value = null;
+        try {
+            MapCache.waitFor(writes.applied(key));
+            Optional<Grant> grant = takenOver ? Optional.empty() : tryLock(lock, wait);
+            try {
+                value = entries.load(key, () -> runAsLoaderOf(lock, loader));
+                return value;
+            } finally {
+                grant.ifPresent(Grant::close);
+            }
+        } finally {
+            end(key, mine, value);
+        }
+    }
+
+    /**
+     * The non-blocking form of {@link #load}. Cancelling the returned future does not affect other callers.
+     *
+     * @param waitMillis the result of {@link #waitMillis} on the thread of the original caller
+     */
+    CompletableFuture<Optional<Object>> loadAsync(
+            String key, Supplier<CompletableFuture<Optional<Object>>> loader, long waitMillis) {
+        return loadAsync(key, () -> runAsLoaderOf(entries.lockOf(key), loader), waitMillis, true);
+    }
+
+    /** Returns whether the current thread is running the loader of a key. */
+    boolean isLoading(String key) {
+        return !RUNNING.get().isEmpty() && RUNNING.get().contains(entries.lockOf(key));
+    }
+
+    /** Returns how long the current thread may wait for another load. */
+    long waitMillis() {
+        return RUNNING.get().isEmpty() ? maxWaitMillis : Math.min(maxWaitMillis, NESTED_WAIT_MILLIS);
+    }
+
+    private CompletableFuture<Optional<Object>> loadAsync(
+            String key, Supplier<CompletableFuture<Optional<Object>>> loader, long waitMillis, boolean first) {
+        var mine = new Load();
+        Load other = loads.putIfAbsent(key, mine);
+        if (other == null) {
+            return leadAsync(key, mine, loader);
+        }
+        return outcomeOf(other, waitMillis).thenCompose(outcome -> {
+            if (isUsable(outcome, first)) {
+                return completedFuture(other.value);
+            }
+            return writes.applied(key)
+                    .thenCompose(any -> entries.readAsync(key))
+                    .thenCompose(found -> {
+                        if (found.value() != null) {
+                            return completedFuture(found.value());
+                        }
+                        return outcome == Outcome.TIMED_OUT && loads.replace(key, other, mine)
+                                ? leadAsync(key, mine, loader)
+                                : loadAsync(key, loader, waitMillis, false);
+                    });
+        });
+    }
+
+    private CompletableFuture<Optional<Object>> leadAsync(
+            String key, Load mine, Supplier<CompletableFuture<Optional<Object>>> loader) {
+        return writes.applied(key)
+                .thenCompose(any -> entries.loadAsync(key, loader))
+                .whenComplete((value, failure) -> end(key, mine, value))
+                .copy();
+    }
+
+    /**
+     * Returns whether a waiting caller may return the value of another load. The first load that a caller finds may
+     * have started before an eviction that precedes the call, so the caller must read the cache again.
+     */
+    private static boolean isUsable(Outcome outcome, boolean first) {
+        return outcome == Outcome.LOADED && !first;
+    }
+
+    private static CompletableFuture<Outcome> outcomeOf(Load load, long waitMillis) {
+        return load.outcome.copy().completeOnTimeout(Outcome.TIMED_OUT, waitMillis, TimeUnit.MILLISECONDS);
+    }
+
+    @SuppressWarnings("NullableOptional") // The value is null if the load has failed.
+    private void end(String key, Load load, @Nullable Optional<Object> value) {
+        loads.remove(key, load);
+        if (value != null) {
+            load.value = value;
+        }
+        load.outcome.complete(value != null ? Outcome.LOADED : Outcome.FAILED);
+    }
+
+    /** Tries to take the lock. Without the lock, or if its lease expires, the value may be loaded twice. */
+    private Optional<Grant> tryLock(String lock, Duration wait) throws InterruptedException {
+        try {
+            return entries.hasRoom() ? coordination.mutex(lock).tryAcquire(wait) : Optional.empty();
+        } catch (OverloadedException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static <T> T runAsLoaderOf(String lock, Supplier<T> loader) {
+        boolean added = RUNNING.get().add(lock);
+        try {
+            return loader.get();
+        } finally {
+            if (added) {
+                RUNNING.get().remove(lock);
+            }
+        }
+    }
+}
