@@ -74,6 +74,7 @@ public final class BackupService implements Backups, AutoCloseable {
     private final NodeFiles files = NodeFiles.system();
     private final ThreadPoolExecutor writer;
     private final @Nullable ExportServer server;
+    private final ScanDirectories scans;
     private volatile boolean closed;
 
     /** Creates the service. If the node stores data, the service immediately starts to serve other nodes. */
@@ -86,6 +87,8 @@ public final class BackupService implements Backups, AutoCloseable {
         });
         writer.allowCoreThreadTimeOut(true);
         Path data = node.dataDirectory;
+        scans = new ScanDirectories(
+                data == null ? null : data.resolve("export"), Path.of(System.getProperty("java.io.tmpdir")));
         if (data == null) {
             server = null;
         } else {
@@ -164,7 +167,8 @@ public final class BackupService implements Backups, AutoCloseable {
     @Override
     public void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
         try {
-            Path file = Files.createTempDirectory("elastickv-scan-").resolve("export");
+            Path directory = scans.create(hasRoomForScan());
+            Path file = directory.resolve("export");
             try {
                 export(
                         file,
@@ -178,15 +182,21 @@ public final class BackupService implements Backups, AutoCloseable {
                     }
                 });
             } finally {
-                Files.deleteIfExists(file);
-                Files.deleteIfExists(file.getParent());
+                ScanDirectories.delete(directory);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(
                     "cannot use the temporary file that a consistent scan"
-                            + " needs; set java.io.tmpdir to a writable directory",
+                            + " needs; free space in the data directory, or set java.io.tmpdir to a writable directory",
                     e);
         }
+    }
+
+    /** The size of a scan is not known in advance, but the snapshot of a map has to fit into the heap. */
+    private boolean hasRoomForScan() {
+        Path data = node.dataDirectory;
+        return data != null
+                && usableBytes(data) - RESERVE_BYTES >= Runtime.getRuntime().maxMemory();
     }
 
     private static long deadline(Duration timeout) {

@@ -1,0 +1,73 @@
+package io.elastickv.embedded.internal.backup;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates and deletes the temporary directory of each consistent scan. The node's data directory is preferred, because
+ * the system's temporary directory is often read-only or small in a container. If the data directory has little free
+ * space, which the Raft log needs, the system's temporary directory is tried first.
+ */
+final class ScanDirectories {
+    private static final Logger LOG = LoggerFactory.getLogger(ScanDirectories.class);
+
+    private static final String PREFIX = "elastickv-scan-";
+
+    private final @Nullable Path inDataDirectory;
+    private final Path system;
+
+    /**
+     * Creates an instance, and deletes the directories that a crash has left in the data directory.
+     *
+     * @param inDataDirectory the parent of the directories within the data directory, or null if the node has none
+     * @param system the system's temporary directory
+     */
+    ScanDirectories(@Nullable Path inDataDirectory, Path system) {
+        this.inDataDirectory = inDataDirectory;
+        this.system = system;
+        if (inDataDirectory != null && Files.isDirectory(inDataDirectory)) {
+            try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(inDataDirectory, PREFIX + "*")) {
+                for (Path leftover : leftovers) {
+                    delete(leftover);
+                }
+            } catch (IOException e) {
+                LOG.warn("could not delete the leftover files of scans in {}", inDataDirectory, e);
+            }
+        }
+    }
+
+    /** Creates an empty directory. {@code dataDirectoryHasRoom} decides which location is tried first. */
+    Path create(boolean dataDirectoryHasRoom) throws IOException {
+        List<Path> parents = new ArrayList<>(List.of(system));
+        if (inDataDirectory != null) {
+            parents.add(dataDirectoryHasRoom ? 0 : 1, inDataDirectory);
+        }
+        IOException failure = new IOException("cannot create a directory in " + parents);
+        for (Path parent : parents) {
+            try {
+                return Files.createTempDirectory(
+                        parent.equals(inDataDirectory) ? Files.createDirectories(parent) : parent, PREFIX);
+            } catch (IOException e) {
+                failure.addSuppressed(e);
+            }
+        }
+        throw failure;
+    }
+
+    /** Deletes a scan's directory together with its files. */
+    static void delete(Path directory) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+        Files.delete(directory);
+    }
+}
