@@ -53,6 +53,7 @@ final class ArchitectureTest {
             "node.base",
             "backup",
             "memory",
+            "client.inventory",
             "client.coordination",
             "client.map",
             "client.function",

@@ -234,6 +234,7 @@ public sealed interface Query extends Encodable {
             case 15 -> RangeQuery.Count.read(in);
             case 16 -> RangeQuery.MapPage.read(in);
             case 17 -> RangeQuery.MapCount.read(in);
+            case 34 -> InventoryQuery.read(in);
             case 40 -> KeyLockQuery.Acquire.read(in);
             case 41 -> KeyLockQuery.Release.read(in);
             default -> throw new MalformedMessageException("unknown query type " + type);

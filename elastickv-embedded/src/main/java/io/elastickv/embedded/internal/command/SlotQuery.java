@@ -75,8 +75,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
     }
 
-    /** The queries of transactions and locks, which are declared in their own files. */
-    sealed interface OfService extends SlotQuery permits TransactionQuery, CoordinationQuery {}
+    /** The queries that are declared in their own files. */
+    sealed interface OfService extends SlotQuery permits TransactionQuery, CoordinationQuery, InventoryQuery {}
 
     /** Reads the fields of the query with the given type code. */
     static SlotQuery read(int type, ByteReader in) {

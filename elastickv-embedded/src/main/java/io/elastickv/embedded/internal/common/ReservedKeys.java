@@ -64,6 +64,14 @@ public final class ReservedKeys {
         return (MAP_TEXT + name.replace("%", "%25").replace(":", "%3A").replace("{", "%7B") + ":").getBytes(UTF_8);
     }
 
+    /** Returns the name of a map, given a key that starts with the map's {@link #mapPrefix}. */
+    public static String mapName(byte[] key) {
+        return new String(key, MAP.length, groupLength(key) - MAP.length - 1, UTF_8)
+                .replace("%7B", "{")
+                .replace("%3A", ":")
+                .replace("%25", "%");
+    }
+
     /** Returns the common prefix of all map keys and the common prefix of all system keys. */
     public static List<byte[]> prefixes() {
         return List.of(MAP.clone(), SYSTEM.clone());

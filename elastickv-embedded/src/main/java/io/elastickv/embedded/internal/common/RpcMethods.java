@@ -132,5 +132,8 @@ public final class RpcMethods {
     /** Runs a named function on the leader of a key's shard. */
     public static final int CALL_FUNCTION = 48;
 
+    /** Asks a node for its memory use and for the subscribers of its watches. */
+    public static final int NODE_REPORT = 49;
+
     private RpcMethods() {}
 }

@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.memory;
 
+import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.engine.StorageEngine;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -146,6 +148,19 @@ public final class MemoryGuard {
     /** Sets how much of the stored data is watch history that can be dropped. Call it on the polling thread. */
     public void setDroppableBytes(long bytes) {
         droppableBytes = bytes;
+    }
+
+    /** Returns the current memory use. Any thread may call this. */
+    public MemoryInfo usage() {
+        long stored = Math.max(0, storedBytes.getAsLong());
+        if (processBytes == null) {
+            return new MemoryInfo(node, false, stored, stored, OptionalLong.of(limitBytes), full);
+        }
+        OptionalLong limit = limitBytes == ProcessMemory.UNLIMITED
+                ? OptionalLong.empty()
+                : OptionalLong.of((long) (HIGH * limitBytes));
+        // The memory of the process is reported as 0 if the operating system does not reveal it.
+        return new MemoryInfo(node, true, stored, Math.max(stored, processBytes.getAsLong()), limit, full);
     }
 
     public boolean isFull() {

@@ -3,10 +3,15 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LockInfo;
+import io.elastickv.api.MapInfo;
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.WatchInfo;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.coordination.LockAdmin;
+import io.elastickv.embedded.internal.client.inventory.Inventory;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
@@ -23,13 +28,15 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
     private final String self;
     private final Router router;
     private final Store store;
+    private final Inventory inventory;
     private final ControlClient control;
 
     /** Creates an instance for the node named {@code self}. */
-    protected AbstractClusterAdmin(String self, Router router, Store store, ControlClient control) {
+    protected AbstractClusterAdmin(String self, Router router, NodeServices services, ControlClient control) {
         this.self = self;
         this.router = router;
-        this.store = store;
+        this.store = services.store();
+        this.inventory = services.inventory();
         this.control = control;
     }
 
@@ -83,6 +90,31 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
     @Override
     public int forceRelease(String name, Duration timeout) {
         return store.withTimeout(timeout).await(true, here -> LockAdmin.forceRelease(here, name));
+    }
+
+    /** Returns the nodes that this node knows, including itself. */
+    protected abstract List<NodeInfo> nodes();
+
+    private List<String> reachableNodes() {
+        return nodes().stream()
+                .filter(node -> node.state() == NodeInfo.State.UP)
+                .map(NodeInfo::name)
+                .toList();
+    }
+
+    @Override
+    public List<MapInfo> maps(Duration timeout) {
+        return inventory.maps(timeout);
+    }
+
+    @Override
+    public List<WatchInfo> watches(Duration timeout) {
+        return inventory.watches(reachableNodes(), timeout);
+    }
+
+    @Override
+    public List<MemoryInfo> memory(Duration timeout) {
+        return inventory.memory(reachableNodes(), timeout);
     }
 
     private void change(int shardId, boolean add, String target, Duration timeout) {

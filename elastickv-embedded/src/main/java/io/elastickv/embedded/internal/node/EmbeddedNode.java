@@ -182,7 +182,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 : new OtherClusters(config, directory, () -> store.blocking().size(), abandonment);
         this.view = new LocalClusterView(
                 context,
-                store,
+                services,
                 membership,
                 gossip,
                 placement.view(),

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.LostMajority;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.api.UpgradeStatus;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -15,26 +15,35 @@ import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Implements {@link ClusterAdmin} by sending the requested changes from this node. Thread-safe. */
 final class LocalClusterAdmin extends AbstractClusterAdmin {
 
     private final NodeConfig config;
     private final Peers peers;
+    private final Supplier<List<NodeInfo>> nodes;
     private final PlacementView placement;
     private final LostMajorities majorities;
 
     LocalClusterAdmin(
             NodeContext context,
-            Store store,
+            NodeServices services,
+            Supplier<List<NodeInfo>> nodes,
             PlacementView placement,
             ControlProtocol control,
             LostMajorities majorities) {
-        super(context.config().name(), context.router(), store, control);
+        super(context.config().name(), context.router(), services, control);
+        this.nodes = nodes;
         this.config = context.config();
         this.peers = context.peers();
         this.placement = placement;
         this.majorities = majorities;
+    }
+
+    @Override
+    protected List<NodeInfo> nodes() {
+        return nodes.get();
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.elastickv.api.LostMajority;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -45,7 +44,7 @@ final class LocalClusterView extends AbstractClusterView {
      */
     LocalClusterView(
             NodeContext context,
-            Store store,
+            NodeServices services,
             Membership membership,
             Gossip gossip,
             PlacementView placement,
@@ -69,7 +68,8 @@ final class LocalClusterView extends AbstractClusterView {
         this.placement = placement;
         this.tellOthers = tellOthers;
         this.majorities = new LostMajorities(config.name(), membership, peers, control, tellOthers);
-        this.admin = new LocalClusterAdmin(context, store, placement, control, majorities);
+        this.admin = new LocalClusterAdmin(
+                context, services, () -> peers.nodes(gossip.own()), placement, control, majorities);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
+import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.backup.ExportableShard;
@@ -11,6 +12,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.inventory.Inventory;
 import io.elastickv.embedded.internal.client.map.MapFormat;
 import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
@@ -36,6 +38,7 @@ import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -57,6 +60,8 @@ public final class NodeServices {
     private final ChangePolls polls;
     private final MapServices maps;
     private final Resolver resolver;
+    private final Inventory inventory;
+    private volatile @Nullable MemoryGuard memory;
 
     /** Creates the services and registers their RPC handlers. */
     public NodeServices(ServiceContext context) {
@@ -96,6 +101,8 @@ public final class NodeServices {
                 self, store, context.router(), functionPeers(context.rpc()), executor, callbacks.functions());
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
+        this.inventory =
+                new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);
     }
 
     /** Returns the client through which all services send their commands and queries. */
@@ -106,6 +113,16 @@ public final class NodeServices {
     /** Returns the backup service, which the engine must close. */
     public BackupService backups() {
         return backups;
+    }
+
+    /** Returns the lists of the cluster's maps, watches and memory. */
+    public Inventory inventory() {
+        return inventory;
+    }
+
+    /** Returns this node's memory use, or an empty optional if the node stores no data. */
+    public Optional<MemoryInfo> memory() {
+        return Optional.ofNullable(memory).map(MemoryGuard::usage);
     }
 
     private @Nullable ExportableShard exportable(int id) {
@@ -140,9 +157,10 @@ public final class NodeServices {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 
-    /** Starts to limit the memory that the watch histories of this node's replicas use. */
-    public void limitHistories(MemoryGuard memory, LongSupplier wallMillis) {
-        new HistoryKeeper(context, store, memory, wallMillis).begin();
+    /** Starts to report the node's memory, and to limit the part that the watch histories of its replicas use. */
+    public void limitHistories(MemoryGuard guard, LongSupplier wallMillis) {
+        memory = guard;
+        new HistoryKeeper(context, store, guard, wallMillis).begin();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.InventoryQuery;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
@@ -207,6 +208,7 @@ public final class ShardEndpoint {
         return !stateMachine.isInMemory(query)
                 || query instanceof Query.Scan
                 || query instanceof SlotQuery.Entries
+                || (query instanceof InventoryQuery inventory && inventory.subject() == InventoryQuery.Subject.MAPS)
                 || (query instanceof RangeQuery
                         && !(query instanceof RangeQuery.Page page && page.limit() <= MANY_KEYS))
                 || query instanceof Query.SlotKeys

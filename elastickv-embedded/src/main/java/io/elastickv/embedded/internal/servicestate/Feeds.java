@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -217,6 +218,17 @@ public final class Feeds {
     /** Returns whether the shard has no watch registration. */
     public boolean isEmpty() {
         return feeds.isEmpty();
+    }
+
+    /** Passes on the keys and the size of each unexpired history that starts within a range of slots. */
+    public void forEachHistory(int firstSlot, int lastSlot, long nowMillis, ObjLongConsumer<KeySelector> action) {
+        for (History history : histories()) {
+            if (history.firstSlot >= firstSlot
+                    && history.firstSlot <= lastSlot
+                    && history.expiresAtMillis > nowMillis) {
+                action.accept(history.keys, history.bytes());
+            }
+        }
     }
 
     /** Returns whether a watch with an unexpired registration selects the key. */

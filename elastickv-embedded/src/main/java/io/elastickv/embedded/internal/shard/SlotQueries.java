@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.CoordinationQuery;
+import io.elastickv.embedded.internal.command.InventoryQuery;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -18,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a {@link SlotQuery}. Queries for the entries of a map may run on any thread, and all other queries must run
- * on the thread that applies the shard's log.
+ * Answers a {@link SlotQuery}. Queries about maps may run on any thread, and all other queries must run on the thread
+ * that applies the shard's log.
  */
 final class SlotQueries {
     private static final byte[] NOTHING = {};
@@ -44,6 +45,8 @@ final class SlotQueries {
             return state.system.leases.answer(turn, now);
         } else if (query instanceof TransactionQuery observe) {
             return TransactionQueries.answer(state, observe, version, now);
+        } else if (query instanceof InventoryQuery inventory) {
+            return InventoryQueries.answer(state, inventory, now);
         }
         SlotQuery.Entries asked = (SlotQuery.Entries) query;
         int last = Math.min(asked.lastSlot(), state.owned.endOfRun(asked.slot()));

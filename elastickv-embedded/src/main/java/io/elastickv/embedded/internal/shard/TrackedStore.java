@@ -270,6 +270,11 @@ final class TrackedStore implements ShardStore {
     }
 
     @Override
+    public List<byte[]> mapPrefixes(byte[] after, int limit) {
+        return store.mapPrefixes(after, limit);
+    }
+
+    @Override
     public void checkKept(int last) {
         store.checkKept(last);
     }

@@ -153,6 +153,9 @@ public interface ShardStore extends AutoCloseable {
      */
     int nextSlot(int slot, byte[] prefix);
 
+    /** Returns the key prefixes of the first {@code limit} maps that have entries and sort after {@code after}. */
+    List<byte[]> mapPrefixes(byte[] after, int limit);
+
     /** Returns up to {@code limit} keys with a prefix from a range of slots, ordered by slot and then by key. */
     default List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
         KeyInterval interval = KeyInterval.withPrefix(prefix);

@@ -265,7 +265,8 @@ final class Samples {
                         TransactionSamples.all(),
                         TransactionReadSamples.all(),
                         CoordinationSamples.all(),
-                        WatchSamples.all())
+                        WatchSamples.all(),
+                        InventorySamples.all())
                 .flatMap(List::stream)
                 .filter(type::isInstance)
                 .map(type::cast);

@@ -3,11 +3,12 @@ package io.elastickv.jgroupsraft.internal.node;
 import io.elastickv.api.Automation;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.api.UpgradeStatus;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
+import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.routing.Router;
@@ -23,8 +24,8 @@ final class GroupAdmin extends AbstractClusterAdmin {
 
     private final Roster roster;
 
-    GroupAdmin(String self, Router router, Store store, ControlClient control, Roster roster) {
-        super(self, router, store, control);
+    GroupAdmin(String self, Router router, NodeServices services, ControlClient control, Roster roster) {
+        super(self, router, services, control);
         this.roster = roster;
     }
 
@@ -32,6 +33,11 @@ final class GroupAdmin extends AbstractClusterAdmin {
     static InvalidRequestException unsupported(String method, String reason) {
         return invalid(method + " is not available with the jgroups-raft engine, " + reason
                 + ". The built-in default engine supports " + method + "; a backup can move the data there");
+    }
+
+    @Override
+    protected List<NodeInfo> nodes() {
+        return roster.nodes();
     }
 
     @Override

@@ -120,7 +120,7 @@ public final class JGroupsRaftNode extends AbstractNode {
         this.services = new NodeServices(context);
         ControlClient control = new ControlClient(rpc);
         this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
-        GroupAdmin admin = new GroupAdmin(self, router, services.store(), control, roster);
+        GroupAdmin admin = new GroupAdmin(self, router, services, control, roster);
         this.view = new GroupView(context, control, events, admin, roster, diagnosis, loads, lifecycle::failure);
     }
 

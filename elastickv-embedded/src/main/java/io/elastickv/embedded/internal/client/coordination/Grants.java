@@ -7,6 +7,7 @@ import io.elastickv.api.Fence;
 import io.elastickv.api.Grant;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import java.time.Duration;
@@ -72,7 +73,7 @@ record Grants(Store store, Tickets tickets) {
         byte[] keyBytes = ApiMapping.checkKey(key);
         byte[] valueBytes = ApiMapping.checkValue(value);
         long deadlineNanos = store.deadlineNanos();
-        return SessionSupport.await(tickets.store)
+        return ThirdVersion.await(tickets.store)
                 .thenComposeAsync(
                         active -> tickets.putEphemeral(keyBytes, valueBytes, lease, deadlineNanos, patient),
                         tickets.store::callback);

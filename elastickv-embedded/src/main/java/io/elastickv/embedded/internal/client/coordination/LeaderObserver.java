@@ -5,6 +5,7 @@ import io.elastickv.api.LockHolder;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.common.Futures;
@@ -39,7 +40,7 @@ final class LeaderObserver implements Watch.Registration {
     static CompletableFuture<Optional<LockHolder>> read(Store store, String name, long knownToken) {
         byte[] encoded = ApiMapping.checkName(name);
         long deadlineNanos = store.deadlineNanos();
-        return SessionSupport.await(store)
+        return ThirdVersion.await(store)
                 .thenCompose(active -> store.until(deadlineNanos)
                         .read(
                                 new CoordinationQuery.FirstHolder(KeySlot.of(encoded), encoded, knownToken),

@@ -5,6 +5,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
@@ -74,7 +75,7 @@ final class Tickets {
     /** Returns a future that completes when this node knows which kind of ticket to use for a request. */
     CompletableFuture<?> ready(Wanted wanted) {
         if (wanted.value().length() > 0) {
-            return SessionSupport.await(store);
+            return ThirdVersion.await(store);
         }
         // A node that has just started does not know the cluster version yet. The read waits for that version.
         return store.isActive(ClusterVersion.SECOND)

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -59,6 +60,9 @@ public final class ChangePolls {
     private final Supplier<String> clusterId;
     private final Map<PollKey, List<Receiver>> polls = new HashMap<>();
 
+    /** The ID of the watch of each subscription that has not ended. */
+    private final Map<Delivery<?>, UUID> subscriptions = new ConcurrentHashMap<>();
+
     /**
      * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
      * tell any watch their current position in the change history.
@@ -70,6 +74,19 @@ public final class ChangePolls {
         this.listeners = listeners;
         this.store = store.withTimeout(POLL_TIMEOUT);
         this.clusterId = clusterId;
+    }
+
+    /** Counts a subscription until it ends. */
+    void count(Delivery<?> subscription, UUID watch) {
+        subscriptions.put(subscription, watch);
+        subscription.onEnd(() -> subscriptions.remove(subscription));
+    }
+
+    /** Returns the number of this node's subscribers by the ID of their watch. */
+    public Map<UUID, Integer> subscribers() {
+        Map<UUID, Integer> counts = new HashMap<>();
+        subscriptions.values().forEach(watch -> counts.merge(watch, 1, Integer::sum));
+        return counts;
     }
 
     Executor listeners() {

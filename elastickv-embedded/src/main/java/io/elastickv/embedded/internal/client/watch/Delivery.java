@@ -39,6 +39,8 @@ final class Delivery<T> implements Flow.Subscription {
     /** Null once the subscription has ended, so that a poll in flight does not keep the subscriber in memory. */
     private volatile Flow.@Nullable Subscriber<? super T> subscriber;
 
+    private volatile Runnable onEnd = () -> {};
+
     /**
      * Creates a delivery.
      *
@@ -49,6 +51,14 @@ final class Delivery<T> implements Flow.Subscription {
         this.unreadable = unreadable;
         this.executor = executor;
         this.subscriber = subscriber;
+    }
+
+    /** Sets an action that runs at least once when the subscription has ended. */
+    void onEnd(Runnable action) {
+        onEnd = action;
+        if (isCancelled()) {
+            action.run();
+        }
     }
 
     void start() {
@@ -143,5 +153,6 @@ final class Delivery<T> implements Flow.Subscription {
     @Override
     public void cancel() {
         subscriber = null;
+        onEnd.run();
     }
 }

@@ -21,7 +21,7 @@ final class WatchNames {
         if (prefixLength == 0) {
             return kind + quote(new String(bytes, UTF_8));
         }
-        String map = "map \"" + printable(mapName(new String(bytes, 0, prefixLength - 1, UTF_8))) + "\"";
+        String map = "map \"" + printable(ReservedKeys.mapName(bytes)) + "\"";
         return prefixLength == bytes.length && !keys.exact()
                 ? map
                 : kind + quote(new String(bytes, prefixLength, bytes.length - prefixLength, UTF_8)) + " of " + map;
@@ -33,14 +33,6 @@ final class WatchNames {
         return key == null
                 ? change.kind().name()
                 : change.kind() + " of key " + quote(key instanceof Bytes bytes ? bytes.toUtf8() : key.toString());
-    }
-
-    /** Reverses {@link ReservedKeys#mapPrefix}, given the prefix without its final colon. */
-    private static String mapName(String prefix) {
-        return prefix.substring(prefix.lastIndexOf(':') + 1)
-                .replace("%7B", "{")
-                .replace("%3A", ":")
-                .replace("%25", "%");
     }
 
     private static String quote(String key) {

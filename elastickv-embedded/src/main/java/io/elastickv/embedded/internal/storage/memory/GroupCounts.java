@@ -5,8 +5,10 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -177,6 +179,20 @@ final class GroupCounts {
             }
         }
         return NONE;
+    }
+
+    /** See {@link MemoryStore#mapPrefixes}. */
+    List<byte[]> mapPrefixes(byte[] after, int limit) {
+        TreeSet<byte[]> first = new TreeSet<>(Arrays::compareUnsigned);
+        for (ByteKey prefix : groups.keySet()) {
+            if (ReservedKeys.isOfMap(prefix.bytes) && Arrays.compareUnsigned(prefix.bytes, after) > 0) {
+                first.add(prefix.bytes);
+                if (first.size() > limit) {
+                    first.pollLast();
+                }
+            }
+        }
+        return List.copyOf(first);
     }
 
     /** Stops counting this instance as stored data, because its store has discarded it. */

@@ -385,6 +385,11 @@ public final class MemoryStore implements ShardStore {
     }
 
     @Override
+    public List<byte[]> mapPrefixes(byte[] after, int limit) {
+        return table.groups.mapPrefixes(after, limit);
+    }
+
+    @Override
     public void checkKept(int last) {
         if (failure != null) {
             throw new StorageException("the replica failed while applying a command", failure);

@@ -1,18 +1,17 @@
-package io.elastickv.embedded.internal.client.coordination;
+package io.elastickv.embedded.internal.client;
 
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.concurrent.CompletableFuture;
 
-/** Delays the operations that exist only with sessions until the cluster has activated version 3. */
-final class SessionSupport {
+/** Delays the operations that need cluster version 3 until the cluster has activated that version. */
+public final class ThirdVersion {
     private static final long CHECK_NANOS = 50_000_000L;
 
-    private SessionSupport() {}
+    private ThirdVersion() {}
 
     /** Returns a future that completes when version 3 is active, and that fails after the store's timeout. */
-    static CompletableFuture<Boolean> await(Store store) {
+    public static CompletableFuture<Boolean> await(Store store) {
         CompletableFuture<Boolean> active = new CompletableFuture<>();
         check(store, store.deadlineNanos(), active);
         return active;

@@ -1,0 +1,59 @@
+package io.elastickv.embedded.internal.client.inventory;
+
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The figures that a node reports about itself. docs/formats.md describes the encoding.
+ *
+ * @param memory the node's memory, or null if the node stores no data
+ * @param subscribers the number of the node's subscribers by the ID of their watch
+ */
+record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers) {
+    private static final int VERSION = 1;
+
+    byte[] encode() {
+        return ByteWriter.encode(out -> {
+            out.putByte(VERSION).putBoolean(memory != null);
+            if (memory != null) {
+                out.putBoolean(memory.offHeap()).putVarint(memory.storedBytes()).putVarint(memory.usedBytes());
+                out.putZigzag(memory.limitBytes().orElse(-1)).putBoolean(memory.full());
+            }
+            out.putVarint(subscribers.size());
+            subscribers.forEach((watch, count) -> out.putLong(watch.getMostSignificantBits())
+                    .putLong(watch.getLeastSignificantBits())
+                    .putVarint(count));
+        });
+    }
+
+    /** Decodes the report of the named node. */
+    static NodeReport decode(String node, ByteBuffer encoded) {
+        return ByteReader.decode("node report", encoded, in -> {
+            MemoryInfo memory = in.expectVersion(VERSION).getBoolean()
+                    ? new MemoryInfo(
+                            node,
+                            in.getBoolean(),
+                            in.getVarint(),
+                            in.getVarint(),
+                            limit(in.getZigzag()),
+                            in.getBoolean())
+                    : null;
+            Map<UUID, Integer> subscribers = new HashMap<>();
+            for (int left = in.getCount(2 * Long.BYTES + 1); left > 0; left--) {
+                subscribers.put(new UUID(in.getLong(), in.getLong()), in.getVarint(Integer.MAX_VALUE));
+            }
+            return new NodeReport(memory, subscribers);
+        });
+    }
+
+    private static OptionalLong limit(long bytes) {
+        return bytes < 0 ? OptionalLong.empty() : OptionalLong.of(bytes);
+    }
+}
