@@ -144,6 +144,11 @@ final class BackgroundWrites {
         replaced.forEach(attempt -> attempt.complete(true));
     }
 
+    /** Returns whether all writes have finished. */
+    boolean isIdle() {
+        return idle;
+    }
+
     /** Returns what a read of the key must return, or null if no unfinished write affects the key. */
     @Nullable
     Pending pending(String key) {

@@ -37,7 +37,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     @SuppressWarnings("NullableOptional") // A miss must differ from a cached null.
     record Found(@Nullable Optional<Object> value, long version) {}
 
-    private static final Found ABSENT = new Found(null, 0);
+    static final Found ABSENT = new Found(null, 0);
 
     private final String name;
     private final CacheSettings settings;

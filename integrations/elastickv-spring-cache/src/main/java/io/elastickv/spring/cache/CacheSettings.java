@@ -5,7 +5,9 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.NearCacheOptions;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -32,6 +34,9 @@ public final class CacheSettings {
 
         @Nullable
         Duration timeToIdle;
+
+        @Nullable
+        NearCacheOptions nearCache;
 
         long maxSize = UNBOUNDED;
         long maxBytes = UNBOUNDED;
@@ -186,6 +191,19 @@ public final class CacheSettings {
         return with(changed -> changed.hashTags = false);
     }
 
+    /**
+     * Returns settings under which each node keeps the entries that it reads in local memory. A node sees its own
+     * writes at once, and the writes of other nodes after a short delay that the staleness limit bounds. All callers on
+     * a node receive the same cached object, and must not modify it.
+     *
+     * @param nearCache the limits of the near cache; the options for absent keys and for copying keys are ignored
+     * @return the new settings
+     */
+    public CacheSettings withNearCache(NearCacheOptions nearCache) {
+        Objects.requireNonNull(nearCache, "nearCache");
+        return with(changed -> changed.nearCache = nearCache);
+    }
+
     private static void requireMillis(String setting, Duration time) {
         if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofMillis(Long.MAX_VALUE)) > 0) {
             throw new IllegalArgumentException(
@@ -196,6 +214,10 @@ public final class CacheSettings {
     <V> DistributedMap<String, V> open(ElastickvNode node, String mapName, Codec<V> values) {
         var map = node.map(mapName, keyCodec(), values).withExpiry(expiry());
         return isBounded() ? map.withMaxSize(options.maxSize) : map;
+    }
+
+    Optional<NearCacheOptions> nearCache() {
+        return Optional.ofNullable(options.nearCache);
     }
 
     boolean allowsNullValues() {

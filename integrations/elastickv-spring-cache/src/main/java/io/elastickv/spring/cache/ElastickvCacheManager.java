@@ -1,12 +1,14 @@
 package io.elastickv.spring.cache;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCacheStatistics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -88,6 +90,18 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     public CacheStatistics statistics(String name) {
         getCache(name);
         return Objects.requireNonNull(caches.get(name)).statistics();
+    }
+
+    /**
+     * Returns the statistics of the near cache in front of a cache. The hits of the near cache also count as hits in
+     * {@link #statistics}. Like {@link #getCache}, this method creates the cache if necessary.
+     *
+     * @param name the name of the cache
+     * @return the statistics, or an empty optional if the cache has no near cache
+     */
+    public Optional<NearCacheStatistics> nearCacheStatistics(String name) {
+        getCache(name);
+        return Objects.requireNonNull(caches.get(name)).nearCacheStatistics();
     }
 
     /**

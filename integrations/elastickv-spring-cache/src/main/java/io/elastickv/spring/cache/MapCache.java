@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.util.Objects;
@@ -23,6 +24,7 @@ final class MapCache implements Cache {
     private final DistributedMap<String, Optional<Object>> map;
     private final CacheCounters counters = new CacheCounters();
     private final CacheEntries entries;
+    private final @Nullable NearReads near;
     private final BackgroundWrites writes;
     private final SharedLoads loads;
     private final boolean alwaysInBackground;
@@ -31,7 +33,10 @@ final class MapCache implements Cache {
         this.name = name;
         this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
         this.entries = new CacheEntries(node, name, settings, memory, counters);
-        this.writes = new BackgroundWrites(name, entries, counters);
+        this.near = settings.nearCache()
+                .map(options -> new NearReads(node, name, settings, options, entries))
+                .orElse(null);
+        this.writes = new BackgroundWrites(name, near != null ? near : entries, counters);
         this.loads = new SharedLoads(node, entries, writes, settings);
         this.alwaysInBackground = settings.writesInBackground();
     }
@@ -48,13 +53,12 @@ final class MapCache implements Cache {
 
     @Override
     public @Nullable ValueWrapper get(Object key) {
-        return wrap(read(entries.keyOf(key)));
+        return wrap(read(key));
     }
 
     @Override
     public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-        Optional<Object> value =
-                Objects.requireNonNullElse(read(entries.keyOf(key)).value(), Optional.empty());
+        Optional<Object> value = Objects.requireNonNullElse(read(key).value(), Optional.empty());
         if (type != null && value.isPresent() && !type.isInstance(value.get())) {
             throw new IllegalStateException("The value in the cache " + name + " is a "
                     + value.get().getClass().getName() + ", not a " + type.getName() + ".");
@@ -64,10 +68,9 @@ final class MapCache implements Cache {
 
     @Override
     public <T> @Nullable T get(Object key, Callable<T> loader) {
-        String at = entries.keyOf(key);
-        Optional<Object> cached = read(at).value();
+        Optional<Object> cached = read(key).value();
         try {
-            return typed(cached != null ? cached : loads.load(at, () -> call(key, loader)));
+            return typed(cached != null ? cached : loads.load(entries.keyOf(key), () -> call(key, loader)));
         } catch (InterruptedException e) {
             throw failed(key, loader, e);
         }
@@ -75,17 +78,23 @@ final class MapCache implements Cache {
 
     @Override
     public CompletableFuture<?> retrieve(Object key) {
-        return readAsync(entries.keyOf(key)).thenApply(MapCache::wrap);
+        return readAsync(key).thenApply(MapCache::wrap);
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
+        CompletableFuture<Found> read = readAsync(key);
+        if (read.isDone() && !read.isCompletedExceptionally()) {
+            Optional<Object> cached = read.join().value();
+            if (cached != null) {
+                return completedFuture(typed(cached));
+            }
+        }
         String at = entries.keyOf(key);
         boolean nested = loads.isLoading(at);
         long waitMillis = loads.waitMillis();
         Supplier<CompletableFuture<Optional<Object>>> load = () -> loader.get().thenApply(Optional::ofNullable);
-        return readAsync(at)
-                .thenCompose(found -> {
+        return read.thenCompose(found -> {
                     if (found.value() != null) {
                         return completedFuture(found.value());
                     }
@@ -102,7 +111,11 @@ final class MapCache implements Cache {
             writes.write(at, encoded);
         } else {
             join(writes.applied(at));
-            entries.put(at, encoded);
+            try {
+                entries.put(at, encoded);
+            } finally {
+                invalidateNear(at);
+            }
         }
     }
 
@@ -111,11 +124,15 @@ final class MapCache implements Cache {
         String at = entries.keyOf(key);
         Bytes encoded = entries.encode(value);
         join(writes.applied(at));
-        while (true) {
-            Found found = entries.read(at);
-            if (found.value() != null || entries.replace(at, found.version(), encoded)) {
-                return wrap(found);
+        try {
+            while (true) {
+                Found found = entries.read(at);
+                if (found.value() != null || entries.replace(at, found.version(), encoded)) {
+                    return wrap(found);
+                }
             }
+        } finally {
+            invalidateNear(at);
         }
     }
 
@@ -137,7 +154,18 @@ final class MapCache implements Cache {
             return false;
         }
         join(writes.applied(at));
-        return entries.remove(at);
+        try {
+            return entries.remove(at);
+        } finally {
+            invalidateNear(at);
+        }
+    }
+
+    /** Follows every write, even a failed one, because a failed write may have been applied. */
+    private void invalidateNear(String key) {
+        if (near != null) {
+            near.invalidate(key);
+        }
     }
 
     @Override
@@ -156,7 +184,13 @@ final class MapCache implements Cache {
             writes.clear();
         } else {
             join(writes.allApplied());
-            entries.clear();
+            try {
+                entries.clear();
+            } finally {
+                if (near != null) {
+                    near.invalidateAll();
+                }
+            }
         }
     }
 
@@ -164,24 +198,42 @@ final class MapCache implements Cache {
         return counters.snapshot();
     }
 
+    Optional<NearCacheStatistics> nearCacheStatistics() {
+        return Optional.ofNullable(near).map(NearReads::statistics);
+    }
+
     /** Waits for the background writes until the deadline, which is a value of {@link System#nanoTime}. */
     void close(long deadlineNanos) {
         writes.close(deadlineNanos);
+        if (near != null) {
+            near.close();
+        }
     }
 
     private boolean mustNotBlock() {
         return alwaysInBackground || ReactiveCallers.isCurrent();
     }
 
-    private Found read(String key) {
-        var pending = writes.pending(key);
-        return counted(pending != null ? entries.decode(pending.value(), 0) : entries.read(key));
+    private Found read(Object key) {
+        Found found = pending(key);
+        if (found == null) {
+            found = near != null ? near.read(key) : entries.read(entries.keyOf(key));
+        }
+        return counted(found);
     }
 
-    private CompletableFuture<Found> readAsync(String key) {
-        var pending = writes.pending(key);
-        return (pending != null ? completedFuture(entries.decode(pending.value(), 0)) : entries.readAsync(key))
-                .thenApply(this::counted);
+    private CompletableFuture<Found> readAsync(Object key) {
+        Found found = pending(key);
+        if (found != null) {
+            return completedFuture(counted(found));
+        }
+        return (near != null ? near.readAsync(key) : entries.readAsync(entries.keyOf(key))).thenApply(this::counted);
+    }
+
+    /** Returns the effect of the unfinished background writes on a key, or null if there are none. */
+    private @Nullable Found pending(Object key) {
+        var pending = writes.isIdle() ? null : writes.pending(entries.keyOf(key));
+        return pending == null ? null : entries.decode(pending.value(), 0);
     }
 
     private Found counted(Found found) {

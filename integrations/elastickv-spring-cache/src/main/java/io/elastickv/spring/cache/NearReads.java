@@ -1,0 +1,177 @@
+package io.elastickv.spring.cache;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCache;
+import io.elastickv.api.NearCacheOptions;
+import io.elastickv.api.NearCacheStatistics;
+import io.elastickv.spring.cache.CacheEntries.Found;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the entries of one Spring cache through a near cache (ADR 0053). The near cache receives the application's own
+ * keys, so that a hit converts neither the key nor the value. Thread-safe.
+ *
+ * <p>Every write must be followed by an invalidation, so that the writer does not have to wait for the watch. For
+ * background writes, this class acts as the target and invalidates before the write counts as finished.
+ */
+final class NearReads implements BackgroundWrites.Target {
+    /** A key that has already been converted to the key of the map. */
+    private record MapKey(String text) {}
+
+    /** A decoded entry. */
+    private static final class Value {
+        final Found found;
+
+        /** Whether the entry still has to be reported as used, for the time to idle. */
+        volatile boolean unreported;
+
+        Value(Found found, boolean unreported) {
+            this.found = found;
+            this.unreported = unreported;
+        }
+    }
+
+    private final CacheEntries entries;
+    private final DistributedMap<Object, Value> map;
+    private final NearCacheOptions options;
+
+    /** Null until the first read, because creating a cache manager must not contact the cluster. */
+    private volatile @Nullable NearCache<Object, Value> cache;
+
+    /** Guarded by this. */
+    private boolean closed;
+
+    NearReads(ElastickvNode node, String name, CacheSettings settings, NearCacheOptions options, CacheEntries entries) {
+        this.entries = entries;
+        this.map = node.map(
+                CacheEntries.MAP_PREFIX + name,
+                new KeyCodec(entries, settings.keyCodec()),
+                new ValueCodec(entries, settings.timeToIdle().isPresent()));
+        // Only a read from the cluster extends the time to idle, so an entry that is in use must be read often enough.
+        Duration staleness = settings.timeToIdle()
+                .map(idle -> idle.dividedBy(8))
+                .filter(step -> step.compareTo(options.maxStaleness()) < 0)
+                .orElse(options.maxStaleness());
+        this.options = options.withMaxStaleness(staleness).withoutAbsentKeys().withKeyCopier(NearKeys::copy);
+    }
+
+    Found read(@Nullable Object key) {
+        Object present = nonNull(key);
+        return found(present, cache().get(present));
+    }
+
+    CompletableFuture<Found> readAsync(@Nullable Object key) {
+        Object present = nonNull(key);
+        return cache().getAsync(present).thenApply(value -> found(present, value));
+    }
+
+    private Object nonNull(@Nullable Object key) {
+        return key != null ? key : new MapKey(CacheKeys.text(null));
+    }
+
+    private Found found(Object key, Optional<Value> cached) {
+        if (cached.isEmpty()) {
+            return CacheEntries.ABSENT;
+        }
+        Value value = cached.get();
+        if (value.unreported) {
+            value.unreported = false;
+            // This read extends the entry's expiry. If the read fails, the next load of the entry repeats it.
+            var unused = entries.readAsync(textOf(entries, key));
+        }
+        return value.found;
+    }
+
+    void invalidate(String key) {
+        NearCache<Object, Value> open = cache;
+        if (open != null) {
+            open.invalidate(new MapKey(key));
+        }
+    }
+
+    void invalidateAll() {
+        NearCache<Object, Value> open = cache;
+        if (open != null) {
+            open.invalidateAll();
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> putAsync(String key, Bytes value) {
+        return entries.putAsync(key, value).whenComplete((result, failure) -> invalidate(key));
+    }
+
+    @Override
+    public CompletableFuture<?> removeAsync(String key) {
+        return entries.removeAsync(key).whenComplete((result, failure) -> invalidate(key));
+    }
+
+    @Override
+    public CompletableFuture<?> clearAsync() {
+        return entries.clearAsync().whenComplete((result, failure) -> invalidateAll());
+    }
+
+    NearCacheStatistics statistics() {
+        NearCache<Object, Value> open = cache;
+        return open != null ? open.statistics() : new NearCacheStatistics(0, 0, 0, 0, 0, 0);
+    }
+
+    /** Stops the watch. Later reads go to the cluster. */
+    synchronized void close() {
+        closed = true;
+        if (cache != null) {
+            cache.close();
+        }
+    }
+
+    private NearCache<Object, Value> cache() {
+        NearCache<Object, Value> open = cache;
+        return open != null ? open : open();
+    }
+
+    private synchronized NearCache<Object, Value> open() {
+        NearCache<Object, Value> open = cache;
+        if (open == null) {
+            open = map.nearCache(options);
+            if (closed) {
+                open.close();
+            }
+            cache = open;
+        }
+        return open;
+    }
+
+    private static String textOf(CacheEntries entries, Object key) {
+        return key instanceof MapKey converted ? converted.text : entries.keyOf(key);
+    }
+
+    private record KeyCodec(CacheEntries entries, Codec<String> texts) implements Codec<Object> {
+        @Override
+        public Bytes encode(Object key) {
+            return texts.encodeKey(textOf(entries, key));
+        }
+
+        @Override
+        public Object decode(Bytes bytes) {
+            return new MapKey(texts.decode(bytes));
+        }
+    }
+
+    private record ValueCodec(CacheEntries entries, boolean hasTimeToIdle) implements Codec<Value> {
+        @Override
+        public Bytes encode(Value value) {
+            throw new UnsupportedOperationException("The near cache only reads entries.");
+        }
+
+        @Override
+        public Value decode(Bytes bytes) {
+            return new Value(entries.decode(bytes, 0), hasTimeToIdle);
+        }
+    }
+}
