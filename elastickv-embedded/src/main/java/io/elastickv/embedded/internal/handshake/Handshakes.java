@@ -78,13 +78,24 @@ public final class Handshakes implements AutoCloseable {
                 throw e;
             }
             String conflict = own.conflictWith(peer);
-            refuseIf(
-                    conflict == null
-                            ? null
-                            : "the peer closed the connection without a reply. Either the peer is stopping,"
-                                    + " or it runs the first release: " + conflict,
-                    peer);
-            return open(to, socket -> plain(socket, peer));
+            return conflict == null ? open(to, socket -> plain(socket, peer)) : connectAgain(to, own, conflict);
+        }
+    }
+
+    /**
+     * Tells a peer of the first release, which hangs up again, from a peer that was stopping, whose port is closed by
+     * now. The caller can then treat the stopped peer as gone at once.
+     *
+     * @param conflict the reason why this node cannot talk to a node of the first release
+     */
+    private PeerSocket connectAgain(InetSocketAddress to, Announcement own, String conflict) throws IOException {
+        try {
+            return open(to, socket -> agree(socket, own, exchange(socket, own), to));
+        } catch (HungUpException e) {
+            throw refusal(
+                    Announcement.ofFirstRelease(to),
+                    "the peer closed the connection without a reply. Either the peer is stopping, or it runs the"
+                            + " first release: " + conflict);
         }
     }
 

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.tls.TlsPolicy;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -22,6 +23,7 @@ import java.util.HexFormat;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -181,6 +183,38 @@ final class HandshakesTest {
             assertThat(node("plain", 2, 1, null).accept(accepted).in().readNBytes(4))
                     .asString(UTF_8)
                     .isEqualTo("bela");
+        }
+    }
+
+    @Test
+    void aStoppingPeerIsNotTakenForTheFirstRelease() throws Exception {
+        ServerSocket port = new ServerSocket(0, 1, SOMEWHERE.getAddress());
+        InetSocketAddress address = (InetSocketAddress) port.getLocalSocketAddress();
+        Handshakes client = node("new", 3, 1, null);
+        FutureTask<PeerSocket> connecting = new FutureTask<>(() -> client.connect(address));
+        new Thread(connecting).start();
+        try (Socket accepted = port.accept()) {
+            assertThat(accepted.getInputStream().read()).isNotNegative();
+            port.close();
+        }
+        assertThatThrownBy(connecting::get).hasCauseInstanceOf(ConnectException.class);
+        assertThat(client.refusals()).isEmpty();
+    }
+
+    @Test
+    void aPeerThatHangsUpTwiceIsTakenForTheFirstRelease() throws Exception {
+        try (ServerSocket port = new ServerSocket(0, 1, SOMEWHERE.getAddress())) {
+            FutureTask<PeerSocket> connecting = new FutureTask<>(
+                    () -> node("new", 3, 1, null).connect((InetSocketAddress) port.getLocalSocketAddress()));
+            new Thread(connecting).start();
+            for (int attempt = 0; attempt < 2; attempt++) {
+                try (Socket accepted = port.accept()) {
+                    assertThat(accepted.getInputStream().read()).isNotNegative();
+                }
+            }
+            assertThatThrownBy(connecting::get)
+                    .hasCauseInstanceOf(HandshakeRefusedException.class)
+                    .hasMessageContaining("runs the first release");
         }
     }
 
