@@ -4,24 +4,68 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.unit.DataSize;
 
 /**
- * The settings of the auto-configured cache manager.
+ * The settings of the auto-configured cache manager, which are also the defaults of each cache.
  *
  * @param enabled Whether Elastickv provides the cache manager. Default: true, unless another provider is configured.
- * @param defaults Settings of all caches.
- * @param caches Settings of individual caches, by cache name. Each setting overrides its counterpart in the defaults.
+ * @param timeToLive Time after which an entry expires, counted from its last write. Default: no expiry.
+ * @param timeToIdle Time after which an entry expires, counted from its last use. Default: no expiry.
+ * @param maxSize Maximum number of entries in a cache. Default: no limit.
+ * @param maxBytes Maximum size of a cache. Even without this limit, caches leave memory free for other data.
+ * @param maxLoadWait How long a call with sync=true waits for another caller's load. Default: 30s.
+ * @param backgroundWrites Whether put, evict and clear return before the cluster has applied them, on all threads.
+ *     Default: false.
+ * @param nullValues Whether null results are cached. Default: true.
+ * @param hashTags Whether text in braces within a key determines the key's shard. Default: true.
+ * @param near Settings of the near cache, which keeps entries in the memory of each instance.
+ * @param caches Settings of individual caches, by cache name. Each setting overrides the setting for all caches.
  */
 record CacheProperties(
         @Nullable Boolean enabled,
-        @DefaultValue Settings defaults,
-        @DefaultValue Map<String, Settings> caches) {
+        @Nullable Duration timeToLive,
+        @Nullable Duration timeToIdle,
+        @Nullable Long maxSize,
+        @Nullable DataSize maxBytes,
+        @Nullable Duration maxLoadWait,
+        @Nullable Boolean backgroundWrites,
+        @Nullable Boolean nullValues,
+        @Nullable Boolean hashTags,
+        @DefaultValue Near near,
+        @DefaultValue Map<String, Single> caches) {
+
+    /** The settings of one cache, with the meanings that they have for all caches. */
+    record Single(
+            @Nullable Duration timeToLive,
+            @Nullable Duration timeToIdle,
+            @Nullable Long maxSize,
+            @Nullable DataSize maxBytes,
+            @Nullable Duration maxLoadWait,
+            @Nullable Boolean backgroundWrites,
+            @Nullable Boolean nullValues,
+            @Nullable Boolean hashTags,
+            @DefaultValue Near near) {}
 
     /**
-     * The settings of a cache.
+     * The settings of a near cache.
      *
-     * @param timeToLive Time after which an entry expires, counted from its last write. Default: no expiry.
-     * @param maxSize Maximum number of entries. Default: no limit.
+     * @param enabled Whether each instance keeps the entries that it reads in local memory. Default: false.
+     * @param maxEntries Maximum number of entries in a near cache. Default: 10000.
+     * @param maxBytes Maximum size of a near cache. Default: 32MB.
+     * @param maxStaleness Maximum time for which a near cache may return an outdated value. Default: 10s.
+     * @param expireAfterAccess Time after which an unused entry leaves the near cache. Default: no expiry.
      */
-    record Settings(@Nullable Duration timeToLive, @Nullable Long maxSize) {}
+    record Near(
+            @Nullable Boolean enabled,
+            @Nullable Integer maxEntries,
+            @Nullable DataSize maxBytes,
+            @Nullable Duration maxStaleness,
+            @Nullable Duration expireAfterAccess) {}
+
+    /** Returns the settings of a cache that has no settings of its own. */
+    Single defaults() {
+        return new Single(
+                timeToLive, timeToIdle, maxSize, maxBytes, maxLoadWait, backgroundWrites, nullValues, hashTags, near);
+    }
 }

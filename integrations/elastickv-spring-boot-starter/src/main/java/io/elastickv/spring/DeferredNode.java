@@ -1,5 +1,6 @@
 package io.elastickv.spring;
 
+import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -18,18 +19,15 @@ import org.springframework.util.ReflectionUtils;
  */
 final class DeferredNode {
     private final Queue<View> recorded = new ArrayDeque<>();
-    private final String name;
 
-    private DeferredNode(String name) {
-        this.name = name;
-    }
+    private DeferredNode() {}
 
     static ElastickvNode of(String name, Supplier<ElastickvNode> starter) {
-        return (ElastickvNode) new DeferredNode(name).defer(ElastickvNode.class, starter::get);
+        return (ElastickvNode) new DeferredNode().defer(ElastickvNode.class, name, starter::get);
     }
 
-    private synchronized Object defer(Class<?> type, Call call) {
-        View view = new View(type, call);
+    private synchronized Object defer(Class<?> type, @Nullable String name, Call call) {
+        View view = new View(type, name, call);
         recorded.add(view);
         return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, view);
     }
@@ -56,10 +54,12 @@ final class DeferredNode {
 
     private final class View implements InvocationHandler {
         private final Class<?> type;
+        private final @Nullable String name;
         private final Call call;
         private volatile @Nullable Object target;
 
-        View(Class<?> type, Call call) {
+        View(Class<?> type, @Nullable String name, Call call) {
+            this.name = name;
             this.type = type;
             this.call = call;
         }
@@ -74,7 +74,7 @@ final class DeferredNode {
                 return System.identityHashCode(proxy);
             } else if (ReflectionUtils.isToStringMethod(method)) {
                 return "Deferred " + type.getSimpleName();
-            } else if (type == ElastickvNode.class && method.getName().equals("name")) {
+            } else if (name != null && method.getName().equals("name")) {
                 return name;
             }
             if (target == null) {
@@ -82,7 +82,7 @@ final class DeferredNode {
                 if (result.isInterface()
                         && !result.isSealed()
                         && result.getPackageName().equals(ElastickvNode.class.getPackageName())) {
-                    return defer(result, () -> forward(method, arguments));
+                    return defer(result, nameOf(result, arguments), () -> forward(method, arguments));
                 }
                 if (method.getName().equals("close")) {
                     return null;
@@ -90,6 +90,14 @@ final class DeferredNode {
             }
             replay();
             return forward(method, arguments);
+        }
+
+        /** Returns the name of the map that a call returns, so that asking for the name starts no node. */
+        private @Nullable String nameOf(Class<?> result, Object[] arguments) {
+            if (result != DistributedMap.class) {
+                return null;
+            }
+            return type == ElastickvNode.class ? (String) arguments[0] : type == result ? name : null;
         }
 
         private @Nullable Object forward(Method method, Object[] arguments) throws Throwable {

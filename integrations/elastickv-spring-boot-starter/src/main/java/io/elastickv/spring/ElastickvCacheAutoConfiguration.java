@@ -1,12 +1,18 @@
 package io.elastickv.spring;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCacheOptions;
+import io.elastickv.spring.CacheProperties.Near;
+import io.elastickv.spring.CacheProperties.Single;
 import io.elastickv.spring.cache.CacheSettings;
 import io.elastickv.spring.cache.ElastickvCacheManager;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -19,18 +25,20 @@ import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
+import org.springframework.util.unit.DataSize;
 
 /** Provides the cache manager for {@code @EnableCaching}, unless the application has chosen another provider. */
 @AutoConfiguration(
         after = ElastickvAutoConfiguration.class,
         beforeName = {BootClasses.CACHE_3, BootClasses.CACHE_4})
 @ConditionalOnClass(ElastickvCacheManager.class)
-@ConditionalOnBean({ElastickvProperties.class, CacheAspectSupport.class})
-@Conditional(ProviderChoice.ForCaches.class)
+@ConditionalOnBean(ElastickvProperties.class)
 final class ElastickvCacheAutoConfiguration {
 
     /** Spring Boot builds another cache manager from each of the listed beans, so each of them is a choice. */
     @Bean
+    @ConditionalOnBean(CacheAspectSupport.class)
+    @Conditional(ProviderChoice.ForCaches.class)
     @ConditionalOnMissingBean(
             value = {CacheManager.class, Cache.class},
             name = "cacheResolver",
@@ -42,24 +50,57 @@ final class ElastickvCacheAutoConfiguration {
                 "org.springframework.boot.cache.autoconfigure.JCachePropertiesCustomizer"
             })
     ElastickvCacheManager cacheManager(ElastickvNode node, ElastickvProperties properties, Environment environment) {
-        CacheSettings defaults = apply(properties.cache().defaults(), CacheSettings.defaults());
+        Single all = properties.cache().defaults();
+        CacheSettings defaults = settings(all, all);
         Map<String, CacheSettings> named = new HashMap<>();
         Binder.get(environment)
                 .bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .orElse(List.of())
                 .forEach(name -> named.put(name, defaults));
-        properties.cache().caches().forEach((name, own) -> named.put(name, apply(own, defaults)));
+        properties.cache().caches().forEach((name, own) -> named.put(name, settings(own, all)));
         return new ElastickvCacheManager(node, defaults, named);
     }
 
-    private static CacheSettings apply(CacheProperties.Settings properties, CacheSettings base) {
-        CacheSettings settings = base;
-        settings = Optional.ofNullable(properties.timeToLive())
-                .map(settings::withTimeToLive)
-                .orElse(settings);
-        settings = Optional.ofNullable(properties.maxSize())
-                .map(settings::withMaxSize)
-                .orElse(settings);
-        return settings;
+    @Bean
+    CacheMeters elastickvCacheMeters(ListableBeanFactory beans) {
+        return new CacheMeters(beans);
+    }
+
+    private static CacheSettings settings(Single own, Single all) {
+        CacheSettings result = CacheSettings.defaults();
+        result = pick(own, all, Single::timeToLive).map(result::withTimeToLive).orElse(result);
+        result = pick(own, all, Single::timeToIdle).map(result::withTimeToIdle).orElse(result);
+        result = pick(own, all, Single::maxSize).map(result::withMaxSize).orElse(result);
+        result = pick(own, all, Single::maxBytes)
+                .map(DataSize::toBytes)
+                .map(result::withMaxBytes)
+                .orElse(result);
+        result =
+                pick(own, all, Single::maxLoadWait).map(result::withMaxLoadWait).orElse(result);
+        result = pick(own, all, Single::backgroundWrites).orElse(false) ? result.withBackgroundWrites() : result;
+        result = pick(own, all, Single::nullValues).orElse(true) ? result : result.withoutNullValues();
+        result = pick(own, all, Single::hashTags).orElse(true) ? result : result.withoutHashTags();
+        return pick(own.near(), all.near(), Near::enabled).orElse(false)
+                ? result.withNearCache(nearCache(own.near(), all.near()))
+                : result;
+    }
+
+    private static NearCacheOptions nearCache(Near own, Near all) {
+        NearCacheOptions result = NearCacheOptions.defaults();
+        result = pick(own, all, Near::maxEntries).map(result::withMaxEntries).orElse(result);
+        result = pick(own, all, Near::maxBytes)
+                .map(DataSize::toBytes)
+                .map(result::withMaxBytes)
+                .orElse(result);
+        result =
+                pick(own, all, Near::maxStaleness).map(result::withMaxStaleness).orElse(result);
+        return pick(own, all, Near::expireAfterAccess)
+                .map(result::withExpireAfterAccess)
+                .orElse(result);
+    }
+
+    /** Returns a cache's own value of a setting, or else the value for all caches. */
+    private static <P, T> Optional<T> pick(P own, P all, Function<P, @Nullable T> setting) {
+        return Optional.ofNullable(setting.apply(own)).or(() -> Optional.ofNullable(setting.apply(all)));
     }
 }

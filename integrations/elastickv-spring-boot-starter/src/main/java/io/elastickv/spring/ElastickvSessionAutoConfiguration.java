@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -50,12 +51,26 @@ final class ElastickvSessionAutoConfiguration {
                 ObjectProvider<SessionRepositoryCustomizer<ElastickvSessionRepository>> customizers) {
             var repository =
                     new ElastickvSessionRepository(node, properties.session().mapName());
-            timeout(environment).ifPresent(repository::setDefaultMaxInactiveInterval);
+            repository.setPublishEvents(properties.session().publishEvents());
             ids.ifUnique(repository::setSessionIdGenerator);
             indexes.ifUnique(repository::setIndexResolver);
             customizers.orderedStream().forEach(customizer -> customizer.customize(repository));
             return repository;
         }
+    }
+
+    /** Applies the timeout to every Elastickv repository that has none, including the application's own beans. */
+    @Bean
+    static BeanPostProcessor elastickvSessionTimeout(Environment environment) {
+        return new BeanPostProcessor() {
+            @Override
+            public Object postProcessBeforeInitialization(Object bean, String name) {
+                if (bean instanceof ElastickvSessionRepository repository) {
+                    timeout(environment).ifPresent(repository::setFallbackMaxInactiveInterval);
+                }
+                return bean;
+            }
+        };
     }
 
     /** Returns the configured timeout. As in a servlet container, sessions never expire if the timeout is zero. */

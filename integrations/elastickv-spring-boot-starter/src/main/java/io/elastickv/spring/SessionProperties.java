@@ -9,6 +9,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param enabled Whether Elastickv stores the HTTP sessions. Default: true, unless another Spring Session store is on
  *     the class path.
  * @param mapName Name of the map that stores the sessions.
+ * @param publishEvents Whether this instance publishes an event when a session is created, deleted or expires.
  */
 record SessionProperties(
-        @Nullable Boolean enabled, @DefaultValue("sessions") String mapName) {}
+        @Nullable Boolean enabled,
+        @DefaultValue("sessions") String mapName,
+        @DefaultValue("true") boolean publishEvents) {}

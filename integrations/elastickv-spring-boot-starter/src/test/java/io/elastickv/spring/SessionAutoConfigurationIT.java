@@ -1,6 +1,7 @@
 package io.elastickv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
@@ -8,11 +9,15 @@ import io.elastickv.spring.session.ElastickvSessionRepository;
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpSessionEvent;
+import jakarta.servlet.http.HttpSessionListener;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -132,8 +137,38 @@ class SessionAutoConfigurationIT {
                 .withPropertyValues("server.servlet.session.timeout=7m")
                 .run(context -> {
                     assertThat(context).getBeanNames(SessionRepository.class).containsExactly("sessions");
+                    assertThat(timeout(context)).hasMinutes(7);
                     assertThat(cookieOfNewSession(context)).contains("Secure", "SameSite=Strict");
                 });
+    }
+
+    @Test
+    void aTimeoutThatTheApplicationSetsInCodeWins() {
+        application()
+                .withBean(ElastickvSessionRepository.class, () -> {
+                    var repository = new ElastickvSessionRepository(node, "own");
+                    repository.setDefaultMaxInactiveInterval(Duration.ofMinutes(3));
+                    return repository;
+                })
+                .withPropertyValues("server.servlet.session.timeout=7m")
+                .run(context -> assertThat(timeout(context)).hasMinutes(3));
+    }
+
+    @Test
+    void aListenerBeanIsNotifiedOfANewSession() {
+        List<String> created = new CopyOnWriteArrayList<>();
+        application()
+                .withBean(HttpSessionListener.class, () -> new HttpSessionListener() {
+                    @Override
+                    public void sessionCreated(HttpSessionEvent event) {
+                        created.add(event.getSession().getId());
+                    }
+                })
+                // The repository does not wait long for its watch, so the first sessions may produce no event.
+                .run(context -> await().atMost(Duration.ofSeconds(60)).until(() -> {
+                    cookieOfNewSession(context);
+                    return !created.isEmpty();
+                }));
     }
 
     @Test

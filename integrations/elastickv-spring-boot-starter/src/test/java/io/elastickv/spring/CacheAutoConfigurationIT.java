@@ -1,0 +1,219 @@
+package io.elastickv.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.spring.cache.ElastickvCacheManager;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
+import java.io.Serializable;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import javax.cache.configuration.MutableConfiguration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+
+class CacheAutoConfigurationIT {
+    private static ElastickvNode node;
+
+    record Product(String name, String loadedBy) implements Serializable {}
+
+    @EnableCaching
+    static class Caching {}
+
+    static class Catalog {
+        @Cacheable(cacheNames = "products", key = "#p0")
+        public Product find(String name, String caller) {
+            return new Product(name, caller);
+        }
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        node = Applications.startNode(directory);
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static ApplicationContextRunner application() {
+        return Applications.on(node, new ApplicationContextRunner(), "CacheAutoConfiguration")
+                .withUserConfiguration(Caching.class);
+    }
+
+    @Test
+    void twoApplicationsShareTheirCachesWithoutAnyBeanOrProperty() {
+        for (String caller : List.of("first", "second")) {
+            application()
+                    .withBean(Catalog.class)
+                    .run(context -> assertThat(context.getBean(Catalog.class).find("tea", caller))
+                            .isEqualTo(new Product("tea", "first")));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "spring.cache.cache-names=a, ElastickvCacheManager",
+        "spring.cache.type=simple, ConcurrentMapCacheManager",
+        "spring.cache.type=none, NoOpCacheManager",
+        "spring.cache.jcache.provider=io.elastickv.jcache.ElastickvCachingProvider, JCacheCacheManager",
+        "elastickv.cache.enabled=false, JCacheCacheManager"
+    })
+    void aPropertyChoosesTheProvider(String property, String manager) {
+        application()
+                .withPropertyValues(property)
+                .run(context -> assertThat(
+                                context.getBean(CacheManager.class).getClass().getSimpleName())
+                        .isEqualTo(manager));
+    }
+
+    @Test
+    void aCacheInheritsTheSettingsThatItDoesNotOverride() {
+        application()
+                .withPropertyValues(
+                        "elastickv.cache.null-values=false",
+                        "elastickv.cache.time-to-live=1h",
+                        "elastickv.cache.near.enabled=true",
+                        "elastickv.cache.caches.stockLevels.null-values=true",
+                        "elastickv.cache.caches.stockLevels.near.enabled=false")
+                .run(context -> {
+                    var manager = context.getBean(ElastickvCacheManager.class);
+                    assertThatIllegalArgumentException()
+                            .isThrownBy(() -> manager.getCache("other").put("key", null));
+                    assertThat(manager.nearCacheStatistics("other")).isPresent();
+
+                    manager.getCache("stockLevels").put("key", null);
+                    assertThat(manager.nearCacheStatistics("stockLevels")).isEmpty();
+                    var map = node.map("spring.cache.stockLevels", Codecs.utf8(), Codecs.bytes());
+                    assertThat(map.asMap().keySet())
+                            .singleElement()
+                            .satisfies(key -> assertThat(node.store()
+                                            .get(map.storeKey(key))
+                                            .orElseThrow()
+                                            .expiresAt())
+                                    .isPresent());
+                });
+    }
+
+    @Test
+    void aMisspelledCachePropertyFailsTheStart() {
+        application()
+                .withPropertyValues("elastickv.cache.caches.a.time-to-life=1h")
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("time-to-life"));
+    }
+
+    @Test
+    void cacheTrafficHasMetersAndIsObserved() {
+        var meters = new SimpleMeterRegistry();
+        var observations = ObservationRegistry.create();
+        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+        application()
+                .withBean(ObservationRegistry.class, () -> observations)
+                .withPropertyValues("elastickv.observe-calls=true", "elastickv.cache.caches.hot.near.enabled=true")
+                .run(context -> {
+                    context.getBean(CacheMeters.class).bindTo(meters);
+                    var cache = context.getBean(CacheManager.class).getCache("measured");
+                    cache.put("key", "value");
+                    List.of("key", "key", "absent").forEach(cache::get);
+
+                    for (var expected : Map.of("hit", 2.0, "miss", 1.0).entrySet()) {
+                        assertThat(meters.get("cache.gets")
+                                        .tags("cache", "measured", "cache.manager", "cacheManager")
+                                        .tag("result", expected.getKey())
+                                        .functionCounter()
+                                        .count())
+                                .isEqualTo(expected.getValue());
+                    }
+                    assertThat(meters.get("elastickv.cache.near.entries")
+                                    .gauge()
+                                    .getId()
+                                    .getTag("cache"))
+                            .isEqualTo("hot");
+                    await().atMost(Duration.ofSeconds(60))
+                            .untilAsserted(() -> assertThat(meters.find("elastickv.map.calls")
+                                            .tag("map", "spring.cache.measured")
+                                            .timers())
+                                    .isNotEmpty());
+                });
+    }
+
+    @Test
+    void theApplicationsOwnManagerWins() {
+        application()
+                .withBean(ConcurrentMapCacheManager.class)
+                .run(context -> assertThat(context)
+                        .hasSingleBean(CacheManager.class)
+                        .doesNotHaveBean(ElastickvCacheManager.class));
+    }
+
+    @Test
+    void eachContextHasAJCacheManagerOfItsOwn() {
+        var application = application().withPropertyValues("spring.cache.type=jcache", "spring.cache.cache-names=j");
+        application.run(first -> {
+            application.run(second -> {
+                assertThat(second.getBean(javax.cache.CacheManager.class))
+                        .isNotSameAs(first.getBean(javax.cache.CacheManager.class));
+                second.getBean(CacheManager.class).getCache("j").put("key", "value");
+            });
+            assertThat(first.getBean(CacheManager.class).getCache("j").get("key", String.class))
+                    .isEqualTo("value");
+        });
+    }
+
+    @Test
+    void aJCacheManagerCanBeInjectedNextToTheSpringManager() {
+        application().run(context -> {
+            var manager = context.getBean(javax.cache.CacheManager.class);
+            assertThat(manager.unwrap(ElastickvNode.class)).isSameAs(node);
+            var cache = manager.createCache("names", new MutableConfiguration<String, String>());
+            cache.put("key", "value");
+            assertThat(cache.get("key")).isEqualTo("value");
+        });
+    }
+
+    @Test
+    void aPerInstanceCacheIsReportedUnlessItWasChosen() {
+        var logger = (Logger) LoggerFactory.getLogger(LocalCacheWarning.class);
+        var log = new ListAppender<ILoggingEvent>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            var withoutModules =
+                    application().withClassLoader(new FilteredClassLoader("io.elastickv.spring.cache", "javax.cache"));
+            withoutModules
+                    .withPropertyValues("spring.cache.type=simple")
+                    .run(context -> assertThat(context).hasSingleBean(ConcurrentMapCacheManager.class));
+            application()
+                    .withBean(ConcurrentMapCacheManager.class)
+                    .run(context -> assertThat(context).hasNotFailed());
+            assertThat(log.list).isEmpty();
+
+            withoutModules.run(context -> assertThat(context).hasNotFailed());
+            assertThat(log.list).singleElement().asString().contains("WARN", "elastickv-spring-cache");
+        } finally {
+            logger.detachAppender(log);
+        }
+    }
+}

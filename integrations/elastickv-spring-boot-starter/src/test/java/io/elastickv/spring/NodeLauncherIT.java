@@ -1,0 +1,114 @@
+package io.elastickv.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.ConfigDataApplicationContextInitializer;
+import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+
+@Timeout(180)
+class NodeLauncherIT {
+    private static final Bytes KEY = Bytes.utf8("key");
+    private static final String IN_A_TEST = SpringBootTestContextBootstrapper.class.getName() + "=true";
+
+    private final ApplicationContextRunner application = new ApplicationContextRunner()
+            .withConfiguration(Applications.autoConfigurations())
+            .withPropertyValues("elastickv.storage=heap", "elastickv.shards=1");
+
+    @TempDir
+    Path directory;
+
+    private static KeyValueStore store(ApplicationContext context) {
+        return context.getBean(KeyValueStore.class).withTimeout(Duration.ofSeconds(60));
+    }
+
+    private ApplicationContextRunner configured(String name) {
+        return application.withPropertyValues(
+                "elastickv.name=" + name, "elastickv.port=0", "elastickv.data-directory=" + directory);
+    }
+
+    @Test
+    void contextsWithTheSameNodeShareItUntilTheLastOneCloses() {
+        configured("a").run(first -> {
+            configured("a")
+                    .withPropertyValues("elastickv.session.map-name=other")
+                    .run(second -> store(second).put(KEY, KEY));
+            assertThat(store(first).get(KEY)).isPresent();
+            configured("b").run(other -> assertThat(other).getFailure().hasStackTraceContaining("in use"));
+
+            KeyValueStore store = store(first);
+            first.close();
+            assertThatThrownBy(() -> store.get(KEY)).hasMessageContaining("closed");
+        });
+    }
+
+    @Test
+    void unconfiguredTestContextsGetSeparateTemporaryNodesEvenOnACloudPlatform() {
+        var test = application.withPropertyValues(IN_A_TEST, "spring.main.cloud-platform=kubernetes");
+        test.run(first -> test.run(second -> {
+            store(first).put(KEY, KEY);
+            assertThat(store(second).get(KEY)).isEmpty();
+        }));
+        assertThat(Path.of(".elastickv")).doesNotExist();
+    }
+
+    @Test
+    void theDevelopmentNodeIsRefusedWhereItWouldBeAMistake() {
+        application
+                .withPropertyValues("spring.main.cloud-platform=kubernetes")
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll("KUBERNETES", "elastickv.seeds", "elastickv.development=true"));
+        application
+                .withPropertyValues("elastickv.development=false")
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContaining("elastickv.development is false"));
+        application
+                .withPropertyValues("elastickv.seeds=127.0.0.1:1")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("name = null"));
+    }
+
+    @Test
+    void aNodeThatOnlyACustomizerConfiguresIsNotTheDevelopmentNode() {
+        application
+                .withBean(
+                        ElastickvCustomizer.class,
+                        () -> builder -> builder.name("own").port(0).dataDirectory(directory))
+                .run(context ->
+                        assertThat(context.getBean(ElastickvNode.class).name()).isEqualTo("own"));
+        assertThat(directory).isNotEmptyDirectory();
+    }
+
+    @Test
+    void aTestUsesOnlyADirectoryThatTheTestItselfHasConfigured() throws IOException {
+        Path data = directory.resolve("data");
+        testWithFileIn("target/classes", data, "elastickv.seeds=127.0.0.1:1,127.0.0.1:2\nelastickv.port=1")
+                .run(context -> store(context).put(KEY, KEY));
+        assertThat(data).doesNotExist();
+
+        testWithFileIn("target/test-classes", data, "elastickv.port=0")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(data).isNotEmptyDirectory();
+    }
+
+    private ApplicationContextRunner testWithFileIn(String folder, Path data, String more) throws IOException {
+        Path file = Files.createDirectories(directory.resolve(folder)).resolve("application.properties");
+        String path = data.toString().replace('\\', '/');
+        Files.writeString(file, "elastickv.name=n1\nelastickv.data-directory=" + path + "\n" + more);
+        return application
+                .withPropertyValues(IN_A_TEST, "spring.config.location=" + file.toUri())
+                .withInitializer(new ConfigDataApplicationContextInitializer());
+    }
+}
