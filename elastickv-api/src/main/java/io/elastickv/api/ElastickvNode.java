@@ -160,6 +160,16 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns live statistics about this node's memory, transactions, locks, watches and replicas.
+     *
+     * @return the statistics
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default NodeStatistics statistics() {
+        throw new UnsupportedOperationException("statistics");
+    }
+
+    /**
      * Waits until the cluster has formed and this node knows the leader of every shard. If the node was restarted with
      * an empty data directory, this method also waits until the node's replicas have been rebuilt.
      *

@@ -2,13 +2,16 @@ package io.elastickv.micrometer;
 
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NearCache;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
 import java.util.Objects;
@@ -18,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Publishes Micrometer meters for a node's log, checkpoints, operations, replicas and cluster. The meter names start
- * with {@code elastickv.}, and the tag {@code node} contains the node's name.
+ * Publishes Micrometer meters for a node's log, checkpoints, operations, memory, transactions, locks, watches, shards
+ * and cluster. The meter names start with {@code elastickv.}, and the tag {@code node} contains the node's name.
  *
  * <pre>{@code
  * MeterRegistry registry = new SimpleMeterRegistry();
@@ -27,7 +30,8 @@ import java.util.function.ToDoubleFunction;
  * }</pre>
  *
  * <p>The meters read the node's local state when the registry polls them. They send no network requests and add no
- * overhead to store operations.
+ * overhead to store operations. The meters of a shard are updated once per second, and are removed when the shard
+ * leaves the node.
  */
 public final class ElastickvMetrics implements MeterBinder {
 
@@ -40,6 +44,20 @@ public final class ElastickvMetrics implements MeterBinder {
      */
     public ElastickvMetrics(ElastickvNode node) {
         this.node = Objects.requireNonNull(node, "node");
+    }
+
+    /**
+     * Returns a binder for the statistics of a near cache. The names of the meters start with
+     * {@code elastickv.cache.near.}, and the meters hold only a weak reference to the cache.
+     *
+     * @param cache the cache to monitor
+     * @param name the value of the tag {@code cache}, which must differ between the near caches of a registry
+     * @return the binder
+     */
+    public static MeterBinder forNearCache(NearCache<?, ?> cache, String name) {
+        // Spring's near caches have the same meters, and Prometheus requires the same tag keys for one meter name.
+        Tags tags = Tags.of("cache", name, "name", name, "cache.manager", "none");
+        return new NearCacheMeters(Objects.requireNonNull(cache, "cache"), tags);
     }
 
     @Override
@@ -102,6 +120,16 @@ public final class ElastickvMetrics implements MeterBinder {
                 "Placement operations in progress, such as splits, merges and replica moves",
                 ClusterView::operations,
                 OperationInfo::isRunning);
+        statistics().ifPresent(statistics -> StatisticsMeters.bind(statistics, registry, Tags.of("node", self)));
+    }
+
+    /** Returns the node's statistics, which an implementation that was written for an earlier release lacks. */
+    private Optional<NodeStatistics> statistics() {
+        try {
+            return Optional.ofNullable(node.statistics());
+        } catch (UnsupportedOperationException e) {
+            return Optional.empty();
+        }
     }
 
     private void counter(MeterRegistry registry, String name, String description, ToDoubleFunction<NodeMetrics> value) {

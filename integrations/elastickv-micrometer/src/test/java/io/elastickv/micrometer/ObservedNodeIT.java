@@ -2,6 +2,7 @@ package io.elastickv.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
@@ -9,6 +10,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.NearCache;
 import io.elastickv.api.OrderedCodecs;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.embedded.LocalCluster;
@@ -152,6 +154,37 @@ class ObservedNodeIT {
                 .hasSize(MapTags.MAX_NAMES + 1)
                 .containsEntry("map-0 getAll", 2L)
                 .containsEntry("(other) getAll", 1_900L);
+    }
+
+    @Test
+    void locksOfAllNamesShareTheirSeries() throws InterruptedException {
+        new ElastickvMetrics(node).bindTo(meters);
+        for (int i = 0; i < 3; i++) {
+            node.coordination().mutex("order-" + i).acquire(1).close();
+        }
+        Timer acquired =
+                meters.get("elastickv.locks.wait").tag("outcome", "acquired").timer();
+        await().atMost(PATIENCE).until(() -> acquired.count() == 3);
+        assertThat(meters.get("elastickv.locks.wait").timers()).hasSize(2);
+    }
+
+    @Test
+    void aNearCacheReportsItsHitsAndMisses() {
+        try (NearCache<String, Long> cache = map("cached").cached(10)) {
+            ElastickvMetrics.forNearCache(cache, "teas").bindTo(meters);
+            await().atMost(PATIENCE).until(() -> cache.get("tea").isEmpty() && nearCacheReads("hit") > 1);
+            assertThat(nearCacheReads("hit"))
+                    .isEqualTo((double) cache.statistics().hits());
+            assertThat(nearCacheReads("miss"))
+                    .isEqualTo((double) cache.statistics().misses());
+        }
+    }
+
+    private double nearCacheReads(String result) {
+        return meters.get("elastickv.cache.near.gets")
+                .tags("cache", "teas", "result", result)
+                .functionCounter()
+                .count();
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
 
@@ -54,6 +55,11 @@ public abstract class AbstractNode implements ElastickvNode {
     @Override
     public Functions functions() {
         return services().functions;
+    }
+
+    @Override
+    public NodeStatistics statistics() {
+        return services().statistics;
     }
 
     @Override

@@ -54,6 +54,7 @@ public final class NodeServices {
     final NodeCoordination coordination;
     final Functions functions;
     final ServiceContext context;
+    final LocalStatistics statistics;
     private final Coordinators coordinators;
     private final Store store;
     private final BackupService backups;
@@ -103,6 +104,7 @@ public final class NodeServices {
         this.functions = nodeFunctions;
         this.inventory =
                 new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);
+        this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);
     }
 
     /** Returns the client through which all services send their commands and queries. */
@@ -175,6 +177,7 @@ public final class NodeServices {
         new Evictor(shards, threads.readers(), wallMillis, System::nanoTime).begin(threads, open);
         new SessionKeeper(shards, context.version(), Replica::clockMillis).begin(threads);
         context.callbacks().begin(threads);
+        statistics.begin();
         threads.every(EXPORT_EXPIRY_MILLIS, backups::expire);
         threads.every(Resolver.PERIOD_MILLIS, () -> shards.forEach(this::settle));
         threads.every(SessionExpiry.CHECK_MILLIS, () -> shards.forEach(this::checkLeases));
@@ -205,6 +208,7 @@ public final class NodeServices {
      * @param serving whether the node has been serving requests until now
      */
     public void close(boolean serving) {
+        statistics.close();
         if (serving) {
             coordinators.close(store).join();
         }

@@ -69,6 +69,11 @@ public final class LoadMeter {
     private double applying;
     private MeterReading reading = MeterReading.NONE;
 
+    /** The counts of the slots that this meter no longer covers. */
+    private long formerReads;
+
+    private long formerWrites;
+
     /** Creates a meter for the given range of slots. */
     LoadMeter(int firstSlot, int lastSlot) {
         this(firstSlot, lastSlot, System::nanoTime);
@@ -318,7 +323,11 @@ public final class LoadMeter {
                 reading.hotKeys().stream()
                         .filter(key -> key.slot() >= firstSlot && key.slot() <= lastSlot)
                         .toList());
+        long readsBefore = totalReads();
+        long writesBefore = totalWrites();
         counters = present.covering(firstSlot, size, true);
+        formerReads = readsBefore - counters.totalReads();
+        formerWrites = writesBefore - counters.totalWrites();
     }
 
     /**
@@ -341,6 +350,16 @@ public final class LoadMeter {
             }
             reading = read(first, reading.hotKeys());
         }
+    }
+
+    /** Returns a count of the reads, which does not decrease when slots move to another shard. */
+    public synchronized long totalReads() {
+        return formerReads + counters.totalReads();
+    }
+
+    /** Returns a count of the writes, which does not decrease when slots move to another shard. */
+    public synchronized long totalWrites() {
+        return formerWrites + counters.totalWrites();
     }
 
     /** Returns the reading of the last completed measurement interval. */

@@ -108,6 +108,29 @@ final class SlotCounters {
         sum(ownWrites, sums);
     }
 
+    /** Returns the number of reads in all slots. */
+    long totalReads() {
+        long total = total(ownReads);
+        for (int i = 0; i < STRIPES; i++) {
+            long[] counts = otherReads.getAcquire(i);
+            total += counts == null ? 0 : total(counts);
+        }
+        return total;
+    }
+
+    /** Returns the number of writes in all slots. */
+    long totalWrites() {
+        return total(ownWrites);
+    }
+
+    private long total(long[] counts) {
+        long total = 0;
+        for (int i = 0; i < size; i++) {
+            total += (long) COUNT.getOpaque(counts, i);
+        }
+        return total;
+    }
+
     private void sum(long[] counts, long[] sums) {
         for (int i = 0; i < size; i++) {
             sums[i] += (long) COUNT.getOpaque(counts, i);

@@ -29,7 +29,9 @@ import io.elastickv.jgroupsraft.internal.protocol.ReplicatedState;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.replica.Proposals.Batch;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +124,18 @@ public final class JGroupsReplica implements CheckpointedReplica {
     void start(SafeRaft protocol) {
         raft = protocol;
         onLoop(() -> loop.addTicker(ticker));
+    }
+
+    /** Returns the number of committed entries that each follower lacks, if this replica is the leader. */
+    Map<String, Long> followerLags() {
+        SafeRaft protocol = raft;
+        Map<String, Long> lags = new HashMap<>();
+        if (protocol != null) {
+            long committed = protocol.commitIndex();
+            protocol.followers()
+                    .forEach(peer -> lags.merge(peer.name(), Math.max(0, committed - peer.matchIndex()), Math::max));
+        }
+        return lags;
     }
 
     private SafeRaft raft() {

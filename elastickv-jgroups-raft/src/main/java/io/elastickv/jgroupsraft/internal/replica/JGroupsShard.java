@@ -22,6 +22,7 @@ import io.elastickv.jgroupsraft.internal.protocol.ReplicatedState;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntPredicate;
 
 /**
@@ -141,6 +142,11 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     /** Returns the replica. */
     public JGroupsReplica replica() {
         return replica;
+    }
+
+    @Override
+    public Map<String, Long> followerLags() {
+        return replica.followerLags();
     }
 
     @Override

@@ -22,10 +22,10 @@ import java.util.function.Function;
  *
  * @param store completes its futures where the application's callbacks run
  */
-record Grants(Store store, Tickets tickets) {
+record Grants(Store store, Tickets tickets, LockWaits waits) {
 
     <T> CompletableFuture<T> acquireAsync(Wanted wanted, long waitNanos, Function<Optional<Grant>, T> map) {
-        Acquisition acquisition = Acquisition.start(tickets, wanted, waitNanos);
+        Acquisition acquisition = start(wanted, waitNanos);
         return handOver(grantOf(acquisition, wanted).thenApply(map), store::callback, acquisition::cancel);
     }
 
@@ -37,7 +37,7 @@ record Grants(Store store, Tickets tickets) {
         CompletableFuture<Acquisition> started = new CompletableFuture<>();
         try {
             return store.await(false, here -> {
-                started.complete(Acquisition.start(tickets, wanted, waitNanos));
+                started.complete(start(wanted, waitNanos));
                 return grantOf(started.join(), wanted);
             });
         } catch (ElastickvException e) {
@@ -47,6 +47,12 @@ record Grants(Store store, Tickets tickets) {
             }
             throw e;
         }
+    }
+
+    private Acquisition start(Wanted wanted, long waitNanos) {
+        Acquisition acquisition = Acquisition.start(tickets, wanted, waitNanos);
+        waits.measure(acquisition);
+        return acquisition;
     }
 
     private CompletableFuture<Optional<Grant>> grantOf(Acquisition acquisition, Wanted wanted) {

@@ -61,9 +61,14 @@ public final class NodeCoordination {
             String node, Store store, Executor listeners, Function<Bytes, Watch<Bytes, Bytes>> watches) {
         this.node = node;
         this.store = store;
-        this.grants = new Grants(store, new Tickets(store, node, listeners));
+        this.grants = new Grants(store, new Tickets(store, node, listeners), new LockWaits(store::nanoTime));
         this.listeners = listeners;
         this.watches = watches;
+    }
+
+    /** Returns the measurements of the waits for locks and semaphores. */
+    public LockWaits waits() {
+        return grants.waits();
     }
 
     /** Returns the view that has the default lease duration. */

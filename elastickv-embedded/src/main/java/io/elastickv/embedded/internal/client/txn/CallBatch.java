@@ -255,6 +255,7 @@ final class CallBatch {
     }
 
     private void retryAfterConflict(boolean complete) {
+        executor.countConflicts(Math.max(1, calls.size()));
         ConflictHistory next = history.after(attempt.draft, complete, false);
         if (kind != QueuedCall.Kind.SNAPSHOT) {
             long nowNanos = store.nanoTime();

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -46,6 +47,9 @@ public final class CallExecutor {
     /** The size of the writes that are being committed, or are waiting for room in the node's admission. */
     private final AtomicLong committingBytes = new AtomicLong();
 
+    private final LongAdder completedCalls = new LongAdder();
+    private final LongAdder conflictedCalls = new LongAdder();
+
     // Guarded by this.
     private final CallQueues queues = new CallQueues();
     private long arrivals;
@@ -53,6 +57,20 @@ public final class CallExecutor {
     public CallExecutor(Store store, Coordinators coordinators) {
         this.store = store.direct().patient();
         this.coordinators = coordinators;
+    }
+
+    /** Returns the number of calls whose bodies have run to their end with valid reads. */
+    public long completedCalls() {
+        return completedCalls.sum();
+    }
+
+    /** Returns how often a call's attempt was discarded because of concurrent writes. */
+    public long conflicts() {
+        return conflictedCalls.sum();
+    }
+
+    void countConflicts(int calls) {
+        conflictedCalls.add(calls);
     }
 
     /** Returns whether an unanswered call on this node has declared one of the keys. */
@@ -329,6 +347,7 @@ public final class CallExecutor {
             gathering.cancelTimer =
                     store.after(Math.min(batchNanos, Gathering.MAX_NANOS), () -> endGathering(gathering));
         }
+        completedCalls.add(calls.size());
         calls.forEach(call -> call.confirm(store));
         if (gathering == null) {
             startBatch(batch.queue);

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,8 +50,13 @@ public final class ChangePolls {
     /**
      * The callbacks of a subscriber that waits for a poll. The subscriber is notified once, when there are new changes,
      * when its cursor is too old, or when the node shuts down.
+     *
+     * @param lag learns in the meantime whether the shard has no changes or does not answer
      */
-    record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end) {}
+    record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end, WatchLag.Range lag) {}
+
+    /** @param lagNanos supplies the time for which the subscriber has been behind */
+    private record Subscription(UUID watch, LongSupplier lagNanos) {}
 
     /** Subscribers share a poll if they have the same key. */
     private record PollKey(UUID watch, List<CursorRange> ranges) {}
@@ -60,8 +66,8 @@ public final class ChangePolls {
     private final Supplier<String> clusterId;
     private final Map<PollKey, List<Receiver>> polls = new HashMap<>();
 
-    /** The ID of the watch of each subscription that has not ended. */
-    private final Map<Delivery<?>, UUID> subscriptions = new ConcurrentHashMap<>();
+    /** The subscriptions that have not ended. */
+    private final Map<Delivery<?>, Subscription> subscriptions = new ConcurrentHashMap<>();
 
     /**
      * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
@@ -77,16 +83,23 @@ public final class ChangePolls {
     }
 
     /** Counts a subscription until it ends. */
-    void count(Delivery<?> subscription, UUID watch) {
-        subscriptions.put(subscription, watch);
+    void count(Delivery<?> subscription, UUID watch, LongSupplier lagNanos) {
+        subscriptions.put(subscription, new Subscription(watch, lagNanos));
         subscription.onEnd(() -> subscriptions.remove(subscription));
     }
 
     /** Returns the number of this node's subscribers by the ID of their watch. */
     public Map<UUID, Integer> subscribers() {
         Map<UUID, Integer> counts = new HashMap<>();
-        subscriptions.values().forEach(watch -> counts.merge(watch, 1, Integer::sum));
+        subscriptions.values().forEach(subscription -> counts.merge(subscription.watch, 1, Integer::sum));
         return counts;
+    }
+
+    /** Returns the time for which the slowest of this node's subscribers has been behind. */
+    public Duration longestLag() {
+        return Duration.ofNanos(subscriptions.values().stream()
+                .mapToLong(subscription -> subscription.lagNanos.getAsLong())
+                .reduce(0, Math::max));
     }
 
     Executor listeners() {
@@ -207,6 +220,7 @@ public final class ChangePolls {
                 query(store, query, store.deadlineNanos()),
                 answer -> {
                     if (answer.status() == Changes.Status.NOTHING_NEW) {
+                        updateLags(pollKey, WatchLag.Range::caughtUp);
                         run(pollKey, query);
                     } else {
                         take(pollKey).forEach(receiver -> receiver.answer.accept(answer));
@@ -217,9 +231,14 @@ public final class ChangePolls {
                     if (store.hasEnded()) {
                         take(pollKey).forEach(receiver -> receiver.end.accept(failure));
                     } else {
+                        updateLags(pollKey, lag -> lag.behind(store.nanoTime()));
                         store.after(RETRY_NANOS, () -> run(pollKey, query));
                     }
                 });
+    }
+
+    private synchronized void updateLags(PollKey pollKey, Consumer<WatchLag.Range> update) {
+        Objects.requireNonNull(polls.get(pollKey)).forEach(receiver -> update.accept(receiver.lag));
     }
 
     private synchronized boolean isWanted(PollKey pollKey) {

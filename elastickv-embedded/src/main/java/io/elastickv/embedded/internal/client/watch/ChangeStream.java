@@ -64,6 +64,9 @@ final class ChangeStream<K, V> {
      */
     private volatile Object generation = new Object();
 
+    /** The lag of the current generation. */
+    private volatile WatchLag lag = new WatchLag();
+
     private long generationNanos;
     private int divisions;
 
@@ -91,6 +94,11 @@ final class ChangeStream<K, V> {
         }
     }
 
+    /** Returns the time for which the subscriber has been behind. Unlike the other methods, this one is thread-safe. */
+    long lagNanos() {
+        return lag.nanos(polls.store().nanoTime());
+    }
+
     private boolean isCursorOfAnotherCluster() {
         String here = polls.clusterId();
         return !here.isEmpty() && !here.equals(cursor.clusterId());
@@ -98,6 +106,7 @@ final class ChangeStream<K, V> {
 
     private void newGeneration() {
         generation = new Object();
+        lag = new WatchLag();
         generationNanos = polls.store().nanoTime();
         divisions = 0;
         delivery.dropBacklog();
@@ -117,13 +126,16 @@ final class ChangeStream<K, V> {
         Object requested = generation;
         long requestedNanos = polls.store().nanoTime() + pauseNanos;
         BooleanSupplier wanted = () -> generation.equals(requested) && !delivery.isCancelled();
-        Consumer<Changes> onResponse =
-                answer -> submit(requested, () -> onResponse(answer, first, last, pace, requestedNanos));
+        WatchLag.Range rangeLag = lag.of(first);
+        Consumer<Changes> onResponse = answer -> {
+            rangeLag.behind(polls.store().nanoTime());
+            submit(requested, () -> onResponse(answer, first, last, pace, requestedNanos));
+        };
         polls.poll(
                 watch,
                 new SlotQuery.Changes(keys, cursor.within(first, last), large),
                 pauseNanos,
-                new ChangePolls.Receiver(wanted, onResponse, this::end));
+                new ChangePolls.Receiver(wanted, onResponse, this::end, rangeLag));
     }
 
     private void end(Throwable failure) {
@@ -150,6 +162,10 @@ final class ChangeStream<K, V> {
             delivery.add(part.changes(), change -> event(change, part.next()), () -> {
                 cursor = cursor.with(part.next());
                 if (part.next().last() == reached) {
+                    long pauseNanos = pace.pauseAfter(answer, arrivedNanos);
+                    if (!pace.isCatchingUp()) {
+                        lag.of(first).caughtUp();
+                    }
                     // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
                     // is the bottleneck, so request a large response next. For a slower subscriber, a large response
                     // would only occupy memory.
@@ -158,7 +174,7 @@ final class ChangeStream<K, V> {
                             reached,
                             polls.store().nanoTime() - arrivedNanos < arrivedNanos - requestedNanos,
                             pace,
-                            pace.pauseAfter(answer, arrivedNanos));
+                            pauseNanos);
                 }
                 deliverSyncedIfComplete();
             });
@@ -204,6 +220,7 @@ final class ChangeStream<K, V> {
 
     private void reset() {
         newGeneration();
+        lag.of(WatchLag.ALL_RANGES).behind(polls.store().nanoTime());
         StateProgress progress = new StateProgress();
         state = progress;
         deliverMarker(

@@ -222,7 +222,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     private void begin(Delivery<Change<K, V>> delivery) {
         Cursor start = options.start != null ? options.start : initialCursor();
         ChangeStream<K, V> stream = new ChangeStream<>(polls, keys, decoder, delivery, start);
-        polls.count(delivery, Feeds.idOf(keys));
+        polls.count(delivery, Feeds.idOf(keys), stream::lagNanos);
         delivery.start();
         delivery.submit(stream::follow);
     }

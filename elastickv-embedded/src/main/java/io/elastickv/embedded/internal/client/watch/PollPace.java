@@ -31,9 +31,16 @@ final class PollPace {
 
     private long windowStartNanos;
     private int surplus;
+    private boolean catchingUp;
+
+    /** Returns whether the last response was so large that the shard probably has further changes. */
+    boolean isCatchingUp() {
+        return catchingUp;
+    }
 
     /** Returns the time to wait before the next poll, in nanoseconds. */
     long pauseAfter(Changes response, long nowNanos) {
+        catchingUp = false;
         int changes = 0;
         long bytes = 0;
         for (Changes.Part part : response.parts()) {
@@ -41,6 +48,7 @@ final class PollPace {
                 changes++;
                 bytes += StateProgress.ENTRY_OVERHEAD_BYTES + ByteWriter.sizeOf(change);
                 if (bytes >= CATCH_UP_BYTES) {
+                    catchingUp = true;
                     return 0;
                 }
             }

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import java.util.Map;
 
 /** A replica on this node together with its state, as the services of every replication engine use it. */
 public interface LocalShard {
@@ -19,6 +20,12 @@ public interface LocalShard {
 
     /** Returns the endpoint through which commands and queries reach the replica. */
     ShardEndpoint endpoint();
+
+    /**
+     * Returns the number of committed log entries that each follower lacks, by the name of its node. The result is
+     * empty unless this replica is the leader. Must be called on the event loop.
+     */
+    Map<String, Long> followerLags();
 
     /** Returns the replica. */
     default Replica group() {

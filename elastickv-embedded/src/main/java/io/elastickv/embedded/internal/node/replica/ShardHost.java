@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -13,7 +14,9 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.RaftStatus;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,6 +72,17 @@ public final class ShardHost implements LocalShard {
 
     public ShardCheckpoints checkpoints() {
         return checkpoints;
+    }
+
+    @Override
+    public Map<String, Long> followerLags() {
+        long commitIndex = group.status().commitIndex();
+        Map<String, Long> lags = new HashMap<>();
+        // A node has two members while its lost replica is being replaced.
+        group.progress()
+                .forEach(peer -> lags.merge(
+                        MemberId.node(peer.peer()), Math.max(0, commitIndex - peer.matchIndex()), Math::max));
+        return lags;
     }
 
     @Override

@@ -1,0 +1,117 @@
+package io.elastickv.api;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Live statistics about the memory, transactions, locks, watches and replicas of one node. The methods read only the
+ * node's local state, so they also work while the cluster has no majority. Implementations are thread-safe.
+ *
+ * <p>Most applications do not use this interface directly, but publish the statistics with {@code ElastickvMetrics}
+ * from the module {@code elastickv-micrometer}.
+ *
+ * @see ElastickvNode#statistics()
+ */
+public interface NodeStatistics {
+
+    /**
+     * Returns how much memory the node uses.
+     *
+     * @return the memory, or an empty optional if the node stores no data
+     */
+    Optional<MemoryInfo> memory();
+
+    /**
+     * Returns the number of transactions that have run to their end on this node. Functions, snapshots and contended
+     * {@code compute} calls also run as transactions.
+     *
+     * @return the number of transactions since the node started
+     */
+    long transactions();
+
+    /**
+     * Returns how often an attempt of a transaction on this node was discarded because of concurrent writes. The node
+     * repeats such an attempt automatically.
+     *
+     * @return the number of conflicts since the node started
+     */
+    long transactionConflicts();
+
+    /**
+     * Returns the number of calls on this node that are waiting for a lock or a semaphore. Candidates in an election do
+     * not count.
+     *
+     * @return the number of waiting calls
+     */
+    int lockWaiters();
+
+    /**
+     * Returns how long the oldest of the {@link #lockWaiters()} has been waiting.
+     *
+     * @return the waiting time, or zero if no call is waiting
+     */
+    Duration longestLockWait();
+
+    /**
+     * Returns the number of watch subscriptions on this node, including the subscriptions of near caches.
+     *
+     * @return the number of subscriptions
+     */
+    int watchSubscribers();
+
+    /**
+     * Returns how long the slowest watch subscriber on this node has been behind. A subscriber is behind while it has
+     * not consumed the changes that were fetched for it, while it catches up with a backlog, and while a watched shard
+     * does not answer.
+     *
+     * @return the lag, or zero if all subscribers are up to date
+     */
+    Duration watchLag();
+
+    /**
+     * Adds a listener. The node measures its replicas only while it has a listener.
+     *
+     * @param listener the listener to add
+     * @return the registration, which removes the listener when it is closed
+     */
+    Watch.Registration subscribe(Listener listener);
+
+    /**
+     * Receives measurements on the node's threads. A listener must be thread-safe and must not block. The node logs the
+     * exceptions that a listener throws.
+     */
+    interface Listener {
+
+        /**
+         * Called when a call on this node has stopped waiting for a lock or a semaphore.
+         *
+         * @param duration the time from the start of the call, including the time to replicate the request
+         * @param acquired false if the call timed out, failed or was cancelled
+         */
+        default void lockWaitEnded(Duration duration, boolean acquired) {}
+
+        /**
+         * Called about once per second, and a last time with an empty list when the node closes. The calls do not
+         * overlap.
+         *
+         * @param replicas the shard replicas on this node
+         */
+        default void replicasMeasured(List<Replica> replicas) {}
+    }
+
+    /**
+     * The measurements of a shard's replica on this node. The counters start at an arbitrary value, and start again if
+     * the replica is rebuilt.
+     *
+     * @param shard the ID of the shard
+     * @param leader whether this replica leads the shard
+     * @param reads counts the reads that this replica has served
+     * @param writes counts the writes that this replica has applied; all replicas of a shard apply the same writes
+     * @param entries the number of stored entries
+     * @param followerLags the number of committed log entries that each other replica lacks, by the name of its node;
+     *     empty unless this replica leads the shard
+     */
+    record Replica(int shard, boolean leader, long reads, long writes, long entries, Map<String, Long> followerLags) {}
+}

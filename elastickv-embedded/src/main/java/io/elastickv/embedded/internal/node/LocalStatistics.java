@@ -1,0 +1,179 @@
+package io.elastickv.embedded.internal.node;
+
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.NodeStatistics;
+import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.client.coordination.LockWaits;
+import io.elastickv.embedded.internal.client.txn.CallExecutor;
+import io.elastickv.embedded.internal.client.watch.ChangePolls;
+import io.elastickv.embedded.internal.node.replica.LocalShard;
+import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.shard.LoadMeter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements {@link NodeStatistics} for all replication engines (ADR 0055). Thread-safe. */
+final class LocalStatistics implements NodeStatistics {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalStatistics.class);
+    private static final long MEASURE_MILLIS = 1_000;
+
+    private final ServiceContext context;
+    private final Supplier<Optional<MemoryInfo>> memory;
+    private final CallExecutor transactions;
+    private final LockWaits locks;
+    private final ChangePolls watches;
+    private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean measuring = new AtomicBoolean();
+
+    /** The lags of the followers by shard. Only a shard's event loop can read them, so they are one period old. */
+    private final Map<Integer, Map<String, Long>> followerLags = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private boolean closed;
+
+    LocalStatistics(
+            ServiceContext context,
+            Supplier<Optional<MemoryInfo>> memory,
+            CallExecutor transactions,
+            LockWaits locks,
+            ChangePolls watches) {
+        this.context = context;
+        this.memory = memory;
+        this.transactions = transactions;
+        this.locks = locks;
+        this.watches = watches;
+    }
+
+    /** Starts to notify the listeners. */
+    void begin() {
+        locks.reportTo((duration, acquired) -> notifyListeners(listener -> listener.lockWaitEnded(duration, acquired)));
+        context.threads().every(MEASURE_MILLIS, () -> {
+            // A slow listener must not delay the node's other periodic tasks.
+            if (!listeners.isEmpty() && measuring.compareAndSet(false, true)) {
+                context.threads().callbacks().execute(this::publishReplicas);
+            }
+        });
+    }
+
+    private synchronized void publishReplicas() {
+        try {
+            if (!closed) {
+                List<Replica> replicas = measureReplicas();
+                notifyListeners(listener -> listener.replicasMeasured(replicas));
+            }
+        } finally {
+            measuring.set(false);
+        }
+    }
+
+    private List<Replica> measureReplicas() {
+        RouteTable table = context.router().table();
+        List<Replica> replicas = new ArrayList<>();
+        context.shards().forEach((id, shard) -> {
+            // The table contains neither the catalog nor the shards that were merged into others.
+            if (table != null && table.ofShard(id) != null) {
+                replicas.add(measure(id, shard));
+            }
+        });
+        followerLags.keySet().retainAll(context.shards().keySet());
+        return List.copyOf(replicas);
+    }
+
+    private Replica measure(int id, LocalShard shard) {
+        boolean leads = shard.group().status().role() == Role.LEADER;
+        if (leads) {
+            shard.loop().executeUnlessEnded(() -> followerLags.put(id, Map.copyOf(shard.followerLags())));
+        } else {
+            followerLags.remove(id);
+        }
+        LoadMeter meter = shard.stateMachine().meter();
+        return new Replica(
+                id,
+                leads,
+                meter.totalReads(),
+                meter.totalWrites(),
+                shard.stateMachine().size(),
+                leads ? followerLags.getOrDefault(id, Map.of()) : Map.of());
+    }
+
+    private void notifyListeners(Consumer<Listener> notification) {
+        for (Listener listener : listeners) {
+            try {
+                notification.accept(listener);
+            } catch (RuntimeException e) {
+                LOG.warn(
+                        "A statistics listener of node {} threw an exception.",
+                        context.config().name(),
+                        e);
+            }
+        }
+    }
+
+    /** Tells the listeners that the node has no replicas any more. */
+    synchronized void close() {
+        if (!closed) {
+            closed = true;
+            notifyListeners(listener -> listener.replicasMeasured(List.of()));
+        }
+    }
+
+    @Override
+    public Watch.Registration subscribe(Listener listener) {
+        listeners.add(Objects.requireNonNull(listener, "listener"));
+        AtomicBoolean removed = new AtomicBoolean();
+        return () -> {
+            if (!removed.getAndSet(true)) {
+                listeners.remove(listener);
+            }
+        };
+    }
+
+    @Override
+    public Optional<MemoryInfo> memory() {
+        return memory.get();
+    }
+
+    @Override
+    public long transactions() {
+        return transactions.completedCalls();
+    }
+
+    @Override
+    public long transactionConflicts() {
+        return transactions.conflicts();
+    }
+
+    @Override
+    public int lockWaiters() {
+        return locks.waiters();
+    }
+
+    @Override
+    public Duration longestLockWait() {
+        return locks.longest();
+    }
+
+    @Override
+    public int watchSubscribers() {
+        return watches.subscribers().values().stream()
+                .mapToInt(Integer::intValue)
+                .sum();
+    }
+
+    @Override
+    public Duration watchLag() {
+        return watches.longestLag();
+    }
+}

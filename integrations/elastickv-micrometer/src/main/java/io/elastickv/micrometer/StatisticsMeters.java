@@ -1,0 +1,131 @@
+package io.elastickv.micrometer;
+
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.NodeStatistics;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.TimeGauge;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.binder.BaseUnits;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+
+/** Publishes the {@link NodeStatistics} of a node. The meters hold only a weak reference to the statistics. */
+final class StatisticsMeters implements NodeStatistics.Listener {
+
+    /** The buckets of the lock wait histogram. A few fixed buckets keep the number of series small. */
+    private static final Duration[] LOCK_WAIT_BUCKETS = {
+        Duration.ofMillis(1),
+        Duration.ofMillis(5),
+        Duration.ofMillis(25),
+        Duration.ofMillis(100),
+        Duration.ofMillis(500),
+        Duration.ofSeconds(2),
+        Duration.ofSeconds(10),
+        Duration.ofSeconds(60)
+    };
+
+    private final NodeStatistics statistics;
+    private final MeterRegistry registry;
+    private final Tags tags;
+    private final Timer acquiredLocks;
+    private final Timer missedLocks;
+    private final ShardMeters shards;
+
+    private StatisticsMeters(NodeStatistics statistics, MeterRegistry registry, Tags tags) {
+        this.statistics = statistics;
+        this.registry = registry;
+        this.tags = tags;
+        this.acquiredLocks = lockTimer(registry, tags.and("outcome", "acquired"));
+        this.missedLocks = lockTimer(registry, tags.and("outcome", "not_acquired"));
+        this.shards = new ShardMeters(registry, tags);
+    }
+
+    /** Registers the meters, and keeps them up to date for as long as the node runs. */
+    static void bind(NodeStatistics statistics, MeterRegistry registry, Tags tags) {
+        StatisticsMeters meters = new StatisticsMeters(statistics, registry, tags);
+        meters.registerServices();
+        // A storage-less node has no memory to report. Its gauges are NaN, which monitoring systems treat as no value.
+        meters.registerMemory();
+        statistics.subscribe(meters);
+    }
+
+    private static Timer lockTimer(MeterRegistry registry, Tags tags) {
+        return Timer.builder("elastickv.locks.wait")
+                .description("Time that calls have waited for locks and semaphores")
+                .serviceLevelObjectives(LOCK_WAIT_BUCKETS)
+                .tags(tags)
+                .register(registry);
+    }
+
+    private void registerServices() {
+        counter("transactions", "Transactions that have run to their end", NodeStatistics::transactions);
+        counter(
+                "transactions.conflicts",
+                "Attempts of transactions that were discarded because of concurrent writes",
+                NodeStatistics::transactionConflicts);
+        gauge("locks.waiters", "Calls that are waiting for a lock or semaphore", NodeStatistics::lockWaiters);
+        time("locks.longest.wait", "Time that the oldest waiting call has waited", NodeStatistics::longestLockWait);
+        gauge("watches.subscribers", "Watch subscriptions", NodeStatistics::watchSubscribers);
+        time("watches.lag", "Time that the slowest watch subscriber has been behind", NodeStatistics::watchLag);
+    }
+
+    private void registerMemory() {
+        bytes("memory.stored", "Memory that the entries of this node's replicas use", MemoryInfo::storedBytes);
+        bytes("memory.used", "Memory that counts toward the limit", MemoryInfo::usedBytes);
+        bytes(
+                "memory.limit",
+                "Used memory at which this node refuses writes",
+                memory -> memory.limitBytes().isPresent() ? memory.limitBytes().getAsLong() : Double.NaN);
+        gauge("memory.full", "1 if this node refuses writes because it is full", ofMemory(m -> m.full() ? 1 : 0));
+    }
+
+    private static ToDoubleFunction<NodeStatistics> ofMemory(ToDoubleFunction<MemoryInfo> value) {
+        return of -> of.memory().map(value::applyAsDouble).orElse(Double.NaN);
+    }
+
+    private void counter(String name, String description, ToDoubleFunction<NodeStatistics> value) {
+        FunctionCounter.builder("elastickv." + name, statistics, value)
+                .description(description)
+                .tags(tags)
+                .register(registry);
+    }
+
+    private void gauge(String name, String description, ToDoubleFunction<NodeStatistics> value) {
+        Gauge.builder("elastickv." + name, statistics, value)
+                .description(description)
+                .tags(tags)
+                .register(registry);
+    }
+
+    private void bytes(String name, String description, ToDoubleFunction<MemoryInfo> value) {
+        Gauge.builder("elastickv." + name, statistics, ofMemory(value))
+                .description(description)
+                .baseUnit(BaseUnits.BYTES)
+                .tags(tags)
+                .register(registry);
+    }
+
+    private void time(String name, String description, Function<NodeStatistics, Duration> value) {
+        TimeGauge.builder("elastickv." + name, statistics, TimeUnit.NANOSECONDS, of ->
+                        (double) value.apply(of).toNanos())
+                .description(description)
+                .tags(tags)
+                .register(registry);
+    }
+
+    @Override
+    public void lockWaitEnded(Duration duration, boolean acquired) {
+        (acquired ? acquiredLocks : missedLocks).record(duration);
+    }
+
+    @Override
+    public void replicasMeasured(List<NodeStatistics.Replica> replicas) {
+        shards.update(replicas);
+    }
+}
