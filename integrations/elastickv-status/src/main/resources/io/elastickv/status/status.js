@@ -6,6 +6,8 @@ const REQUEST_TIMEOUT_MILLIS = 10000;
 const MIN_AXIS_MILLIS = 30000;
 // A result of this age is marked as out of date, even if its query has not failed yet.
 const STALE_MILLIS = 20000;
+// Rates of this age are no longer presented as the current load.
+const CURRENT_MILLIS = 3000;
 const DATA_PATH = location.origin + location.pathname.replace(/\/+$/, '') + '/data';
 
 let latest = null;
@@ -59,7 +61,7 @@ function showHealth(text, color) {
 
 function showSummary({ nodes, shards }, loads, memory) {
   const down = nodes.filter(node => node.state !== 'UP').map(node => node.name);
-  const stopped = shards.filter(shard => shard.state !== 'SERVING').map(shard => shard.id);
+  const stopped = shards.filter(shard => shard.state !== 'SERVING').map(shard => shard.id).sort((a, b) => a - b);
   const full = (memory.rows ?? []).filter(node => node.full).map(node => node.name);
   const problems = [
     latest.cluster.error ?? (!shards.length && 'The cluster has not formed yet, or this node has not reached it.'),
@@ -69,16 +71,16 @@ function showSummary({ nodes, shards }, loads, memory) {
   ].filter(Boolean);
   showNotice('problems', problems.join('\n'));
   if (stopped.length === shards.length) showHealth('unavailable', 'bad');
-  else if (problems.length || loads.error) showHealth('degraded', 'warn');
+  else if (problems.length || latest.loads.error) showHealth('degraded', 'warn');
   else showHealth('healthy', 'good');
 
-  const current = loads.error ? undefined : loads.shards;
+  const current = loads.shards;
   const hottest = current?.filter(shard => rate(shard) >= 1).sort((a, b) => rate(b) - rate(a))[0];
   const tile = (label, value) => element('div', 'tile', label, element('b', '', value ?? '\u2013'));
   byId('tiles').replaceChildren(
     tile('Nodes up', `${nodes.length - down.length} of ${nodes.length}`),
     tile('Shards serving', `${shards.length - stopped.length} of ${shards.length}`),
-    tile('Operations/s', current && count(sum(current.map(rate)))),
+    tile('Ops/s (3 s average)', current && count(sum(current.map(rate)))),
     tile('Hottest shard', hottest && `${hottest.id} (${Math.round(100 * rate(hottest) / sum(current.map(rate)))} %)`),
     tile('Entries', current && count(sum(current.map(shard => shard.entries)))));
 }
@@ -171,10 +173,11 @@ function show() {
     + ` seen by ${latest.node} at ${clockTime(latest.now)}`;
   byId('automation').textContent = cluster.id
     ? `Automation: ${words(cluster.automation)}. Replication factor: ${cluster.replicationFactor}.` : '';
-  showSummary(cluster, latest.loads, latest.memory);
+  const loads = latest.now - latest.loads.asOf <= CURRENT_MILLIS ? latest.loads : {};
+  showSummary(cluster, loads, latest.memory);
   showTraffic(cluster.operations);
   showMapsAndLocks();
-  showNodes(cluster, latest.loads.error ? {} : latest.loads, latest.memory);
+  showNodes(cluster, loads, latest.memory);
   showShards(cluster, latest.loads);
   fillOperations(byId('operations'), cluster.operations, dateAndTime, 'No decisions have been made.');
   showSectionNotice('traffic', 'the traffic');

@@ -34,12 +34,13 @@ final class RateEstimator {
 
     /** Updates the estimate with a sample that was taken the given number of seconds after the previous sample. */
     void update(double sample, double seconds) {
+        double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
+        double decay = Math.exp(-reports / AVERAGING_SECONDS);
         // Two kinds of samples say nothing about the rate. An unchanged average means that no new report has arrived.
-        // A sudden zero means that the report has omitted the slots, which happens once when a hot spot begins.
-        skipped = !skipped && average > 0 && (sample == average || sample == 0);
+        // A drop that is much faster than the decay means that a node has omitted its slots from a report, which
+        // happens once when a hot spot begins.
+        skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
-            double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
-            double decay = Math.exp(-reports / AVERAGING_SECONDS);
             double estimate = (sample - decay * average) / (1 - decay);
             rate = estimate < TIMING_ERROR * average + ROUNDING_ERROR ? 0 : estimate;
             average = sample;

@@ -63,10 +63,11 @@ final class TrafficHistoryTest {
         assertThat(rates(-1)).containsExactly(0, 1_000, 1_000, 1_000, 1_000, 1_000);
     }
 
-    @Test
-    void oneReportWithoutSlotsIsNeitherAPauseNorASpike() throws IOException {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 100})
+    void oneReportWithoutSlotsIsNeitherAPauseNorASpike(int rateOfOtherReplicas) throws IOException {
         add(1_000, 500);
-        add(2_000, 0);
+        add(2_000, rateOfOtherReplicas);
         add(3_000, 500);
         assertThat(rates(0)).containsExactly(500, 500, 500);
     }
