@@ -1,0 +1,232 @@
+package io.elastickv.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.FencedLock;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.OperationInfo;
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.LoadSpreading;
+import io.elastickv.embedded.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Watches a cluster in headless Chromium through a hot spot, a pause and the loss of the majority. With the property
+ * {@code screenshots}, the test saves pictures of the page in that directory.
+ */
+final class StatusPageBrowserIT {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final String MAP = "<script>";
+    private static final String LOCK = "<img src=x onerror=alert(1)>";
+    private static final Bytes HOT_KEY = Bytes.utf8("</script><b>offer</b>");
+    private static final int HOT_BAND = KeySlot.of(HOT_KEY) / 128;
+
+    /** The green component of a band without traffic in the light color scheme. Hotter bands are darker. */
+    private static final int COLD = 0xf8;
+
+    private static final int NOT_PAINTED = -1;
+    private static final Duration LEASE = Duration.ofMinutes(5);
+    private static final String SCREENSHOTS = System.getProperty("screenshots");
+
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final AtomicBoolean trafficRuns = new AtomicBoolean(true);
+    private Browser browser;
+
+    private static ConditionFactory eventually() {
+        return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(250));
+    }
+
+    @AfterEach
+    void stopThreads() {
+        trafficRuns.set(false);
+        threads.shutdownNow();
+    }
+
+    @Test
+    void showsAHotSpotAPauseAndAnOutage() throws Exception {
+        Path executable = Browser.find();
+        // The profile is not a @TempDir, because a child process of the browser may write to it while it is deleted.
+        Path profile = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "browser");
+        try (Browser started = Browser.start(executable, profile);
+                LocalCluster cluster = LocalCluster.builder()
+                        .drivesPlacement()
+                        // A slow disk must not keep the traffic below the rate at which a key counts as hot.
+                        .durability(Durability.MEMORY)
+                        .requestTimeout(TIMEOUT)
+                        .customize((i, builder) -> builder.spreadLoad(LoadSpreading.WHEN_UNEVEN))
+                        .startAndAwaitReady();
+                StatusServer server = StatusServer.start(cluster.node(0), 0)) {
+            browser = started;
+            ElastickvNode node = cluster.node(0);
+            createMapsAndLocks(cluster);
+            browser.useColorScheme("light");
+            browser.open(server.uri());
+            Future<?> traffic = threads.submit(() -> sendTraffic(node));
+
+            checkHotSpot(node);
+            checkMapsAndLocks();
+            saveScreenshots("status-page");
+            trafficRuns.set(false);
+            traffic.get();
+            checkPause();
+            checkFilter();
+
+            cluster.crash(1);
+            cluster.crash(2);
+            checkOutage();
+            saveScreenshots("status-page-outage");
+
+            assertThat(browser.evaluate("document.querySelectorAll('script, img, td b').length")
+                            .asInt())
+                    .as("the page's own script is the only such element")
+                    .isEqualTo(1);
+            assertThat(browser.errors()).isEmpty();
+            assertThat(browser.requests())
+                    .allMatch(url -> url.startsWith(server.uri().toString()) || url.startsWith("data:"));
+            checkPolicyIsEnforced();
+
+            server.close();
+            eventually().until(() -> browser.text("health").equals("disconnected"));
+        }
+    }
+
+    private void createMapsAndLocks(LocalCluster cluster) {
+        DistributedMap<String, String> map = cluster.node(0).map(MAP, Codecs.utf8(), Codecs.utf8());
+        map.put("first", "a secret value");
+        map.put("second", "a secret value");
+        cluster.node(0).map("carts", Codecs.utf8(), Codecs.utf8()).put("ann", "one book");
+        // The long lease keeps the holder and the waiter alive even if the machine stalls.
+        cluster.node(1).coordination().withLease(LEASE).lock(LOCK).lock();
+        FencedLock contended = cluster.node(2).coordination().withLease(LEASE).lock(LOCK);
+        threads.execute(() -> {
+            try {
+                contended.lockInterruptibly();
+            } catch (InterruptedException | ElastickvException expected) {
+                // The request waits until its node is stopped.
+            }
+        });
+    }
+
+    /** Sends half of the reads to one key, and most other operations to the slots of one shard. */
+    private void sendTraffic(ElastickvNode node) {
+        Random random = new Random(39);
+        List<Bytes> keys = IntStream.range(0, 4_000)
+                .mapToObj(i -> Bytes.utf8("product-" + i))
+                .filter(key -> KeySlot.of(key) < KeySlot.COUNT / 4 || random.nextInt(12) == 0)
+                .toList();
+        while (trafficRuns.get()) {
+            CompletableFuture<?>[] calls = new CompletableFuture<?>[64];
+            for (int i = 0; i < calls.length; i++) {
+                Bytes key = i % 2 == 0 ? HOT_KEY : keys.get(random.nextInt(keys.size()));
+                calls[i] = i % 8 == 1
+                        ? node.asyncStore().put(key, key)
+                        : node.asyncStore().get(key);
+            }
+            // A call that fails on a stalled machine does not matter to the page.
+            CompletableFuture.allOf(calls).exceptionally(failure -> null).join();
+        }
+    }
+
+    private void checkHotSpot(ElastickvNode node) {
+        eventually().until(() -> browser.text("shards").contains(HOT_KEY.toUtf8()));
+        eventually().untilAsserted(() -> {
+            List<Integer> column = newestColumn();
+            assertThat(column.get(HOT_BAND)).isBetween(0, COLD - 1).isEqualTo(Collections.min(column));
+        });
+
+        OperationInfo decision = eventually()
+                .until(() -> node.cluster().operations().stream().findFirst(), Optional::isPresent)
+                .orElseThrow();
+        eventually()
+                .untilAsserted(
+                        () -> assertThat(browser.text("operations")).contains(decision.what(), decision.reason()));
+    }
+
+    /**
+     * Returns the brightness of each band at the right edge of the heat map, or {@link #NOT_PAINTED}. A band is two
+     * pixels high. The brighter pixel is used, because a shard boundary may cover the other pixel.
+     */
+    private List<Integer> newestColumn() {
+        JsonNode column = browser.evaluate("""
+                [...Array(128).keys()].map(band => {
+                  const canvas = document.getElementById('heat');
+                  const [, upperGreen, , alpha, , lowerGreen] = canvas.getContext('2d')
+                    .getImageData(canvas.width - RIGHT - 1, 14 + 2 * band, 1, 2).data;
+                  return alpha === 255 ? Math.max(upperGreen, lowerGreen) : -1;
+                })""");
+        return column.valueStream().map(JsonNode::asInt).toList();
+    }
+
+    private void checkMapsAndLocks() {
+        eventually().untilAsserted(() -> {
+            assertThat(browser.text("maps")).contains(MAP + "\t2\t", "carts\t1\t");
+            assertThat(browser.text("locks")).contains(LOCK).containsPattern("n1\\s+\\d+\\s+1");
+            assertThat(browser.text("nodes")).contains("n0", "n1", "n2", "on heap");
+        });
+        assertThat(browser.evaluate("document.body.innerText").asText()).doesNotContain("secret");
+    }
+
+    /** The exact time at which the heat map becomes cold is tested in {@code TrafficHistoryTest}. */
+    private void checkPause() {
+        eventually().until(() -> newestColumn().get(HOT_BAND) == COLD);
+    }
+
+    private void checkFilter() {
+        browser.evaluate("document.getElementById('filter').value = '<SCR'");
+        eventually()
+                .untilAsserted(
+                        () -> assertThat(browser.text("maps")).contains(MAP).doesNotContain("carts"));
+    }
+
+    private void checkOutage() {
+        eventually().untilAsserted(() -> {
+            assertThat(browser.text("problems")).contains("cannot reach: n1, n2", "not serving");
+            assertThat(browser.text("traffic-notice")).contains("Could not read the traffic");
+            assertThat(browser.text("nodes")).containsPattern("n1\\s+down");
+            assertThat(browser.text("maps")).contains(MAP);
+            assertThat(newestColumn()).containsOnly(NOT_PAINTED);
+            assertThat(browser.text("tiles")).as("no outdated rates").doesNotContain("%");
+        });
+    }
+
+    private void checkPolicyIsEnforced() {
+        assertThat(browser.evaluate("try { document.body.innerHTML = '<b>'; 'allowed' } catch (e) { e.name }")
+                        .asText())
+                .isEqualTo("TypeError");
+    }
+
+    private void saveScreenshots(String name) throws IOException {
+        if (SCREENSHOTS != null) {
+            eventually().until(() -> browser.evaluate("samples.length").asInt() >= 28);
+            Files.createDirectories(Path.of(SCREENSHOTS));
+            browser.useColorScheme("dark");
+            browser.screenshot(Path.of(SCREENSHOTS, name + "-dark.png"));
+            browser.useColorScheme("light");
+            browser.screenshot(Path.of(SCREENSHOTS, name + ".png"));
+        }
+    }
+}
