@@ -48,6 +48,7 @@ final class CacheMemory {
     private static final long PERIOD_MILLIS = 5_000;
     private static final long SHRINKING_PERIOD_MILLIS = 200;
     private static final long WRITER_WAIT_SECONDS = 5;
+    private static final long LISTING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final Log LOG = LogFactory.getLog(CacheMemory.class);
@@ -61,6 +62,7 @@ final class CacheMemory {
             + " overloaded. Delete data, or add nodes or memory to the cluster.");
 
     private volatile boolean room = true;
+    private volatile long nextListingNanos = System.nanoTime();
 
     // The remaining fields, and the fields of the accounts, are guarded by this.
     private long credit = LEAST_CREDIT;
@@ -163,15 +165,17 @@ final class CacheMemory {
 
     private void check() {
         long spentBefore;
+        long blindCredit;
         Map<String, Long> unmeasured = new HashMap<>();
         synchronized (this) {
             spentBefore = spent;
+            blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // If the cluster cannot be measured, a full node still protects itself by rejecting writes.
-        Verdict verdict = new Verdict(true, MOST_CREDIT, false);
+        // While the nodes cannot be measured, the credit grows gradually. A full node still rejects writes.
+        Verdict verdict = new Verdict(true, blindCredit, false);
         try {
-            verdict = measureAndTrim();
+            verdict = measureAndTrim(blindCredit);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
@@ -196,7 +200,7 @@ final class CacheMemory {
         return result;
     }
 
-    private Verdict measureAndTrim() throws InterruptedException {
+    private Verdict measureAndTrim(long blindCredit) throws InterruptedException {
         List<Usage> nodes = measureNodes();
         boolean scarce = fill(nodes) >= SHRINK_AT;
         boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
@@ -226,7 +230,7 @@ final class CacheMemory {
         long free = nodes.stream()
                 .mapToLong(usage -> (long) (SKIP_AT * usage.capacityBytes()) - usage.storedBytes())
                 .min()
-                .orElse(Long.MAX_VALUE);
+                .orElse(blindCredit * WRITERS);
         return new Verdict(hasRoom, Math.max(LEAST_CREDIT, Math.min(MOST_CREDIT, free / WRITERS)), !limits.isEmpty());
     }
 
@@ -247,18 +251,22 @@ final class CacheMemory {
      * an earlier release, estimates the caches of this manager from the average size of the written entries.
      */
     private List<MapInfo> measureCaches() {
-        try {
-            return node.admin().maps(TIMEOUT).stream()
-                    .filter(map -> map.name().startsWith(CacheEntries.MAP_PREFIX))
-                    .toList();
-        } catch (UnavailableException | UnsupportedOperationException e) {
-            List<MapInfo> estimates = new ArrayList<>();
-            accounts.forEach((map, account) -> {
-                long entries = MapTrimming.open(node, map, TIMEOUT).size();
-                estimates.add(new MapInfo(map, entries, entries * averageBytes(account), true));
-            });
-            return estimates;
+        if (System.nanoTime() - nextListingNanos >= 0) {
+            try {
+                return node.admin().maps(TIMEOUT).stream()
+                        .filter(map -> map.name().startsWith(CacheEntries.MAP_PREFIX))
+                        .toList();
+            } catch (UnavailableException | UnsupportedOperationException e) {
+                // The attempt may have taken the whole timeout, and writers may be waiting for each check.
+                nextListingNanos = System.nanoTime() + LISTING_PAUSE_NANOS;
+            }
         }
+        List<MapInfo> estimates = new ArrayList<>();
+        accounts.forEach((map, account) -> {
+            long entries = MapTrimming.open(node, map, TIMEOUT).size();
+            estimates.add(new MapInfo(map, entries, entries * averageBytes(account), true));
+        });
+        return estimates;
     }
 
     private synchronized long averageBytes(Account account) {

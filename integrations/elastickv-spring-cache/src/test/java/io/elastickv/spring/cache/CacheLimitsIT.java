@@ -1,0 +1,156 @@
+package io.elastickv.spring.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyInfo;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.Ballast;
+import io.elastickv.embedded.LocalCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.cache.Cache;
+
+/** Expiry after access, limits in bytes, and the protection of a node that holds about 11 MiB. */
+@Timeout(180)
+class CacheLimitsIT {
+    private static final CacheSettings DEFAULTS = CacheSettings.defaults();
+    private static final byte[] LARGE = new byte[100_000];
+
+    private static LocalCluster cluster;
+    private static ElastickvNode node;
+
+    private final String name = UUID.randomUUID().toString();
+    private final List<ElastickvCacheManager> managers = new ArrayList<>();
+
+    @BeforeAll
+    static void start() {
+        cluster = Ballast.smallCluster(1);
+        node = cluster.node(0);
+    }
+
+    @AfterEach
+    void emptyTheNode() {
+        managers.forEach(ElastickvCacheManager::close);
+        node.store().clear();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private Cache cache(CacheSettings settings) {
+        managers.add(new ElastickvCacheManager(node, settings));
+        return managers.get(managers.size() - 1).getCache(name);
+    }
+
+    private DistributedMap<String, Bytes> stored() {
+        return node.map("spring.cache." + name, Codecs.utf8(), Codecs.bytes());
+    }
+
+    private KeyInfo metadata(String key) {
+        return node.store().metadata(stored().storeKey(CacheKeys.text(key))).orElseThrow();
+    }
+
+    private void age(String key, Duration left) {
+        stored().expire(CacheKeys.text(key), Expiry.after(left));
+    }
+
+    private long minutesLeft(String key) {
+        return metadata(key).timeToLive().orElseThrow().toMinutes();
+    }
+
+    @Test
+    void aReadExtendsAnAgedEntryButNotAFreshEntry() {
+        Cache cache = cache(DEFAULTS.withTimeToIdle(Duration.ofHours(8)));
+        List.of("fresh", "aged", "unread").forEach(key -> cache.put(key, "v"));
+        KeyInfo written = metadata("fresh");
+        age("aged", Duration.ofHours(1));
+        age("unread", Duration.ofHours(1));
+
+        IntStream.range(0, 20).forEach(i -> cache.get("fresh"));
+        cache.get("aged");
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> minutesLeft("aged") > 9 * 60);
+        assertThat(minutesLeft("unread")).isLessThanOrEqualTo(60);
+        assertThat(minutesLeft("fresh")).isBetween(9 * 60L, 10 * 60L);
+        assertThat(metadata("fresh").expiresAt()).isEqualTo(written.expiresAt());
+    }
+
+    @Test
+    void readsDoNotExtendAnEntryBeyondItsTimeToLive() {
+        Cache cache = cache(DEFAULTS.withTimeToIdle(Duration.ofHours(8)).withTimeToLive(Duration.ofHours(4)));
+        cache.put("k", "v");
+        age("k", Duration.ofHours(1));
+
+        assertThat(cache.get("k", String.class)).isEqualTo("v");
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> minutesLeft("k") > 60);
+        assertThat(minutesLeft("k")).isBetween(230L, 245L);
+    }
+
+    @Test
+    void aCacheStaysWithinItsLimitInBytes() {
+        long limit = 1_000_000;
+        Cache cache = cache(DEFAULTS.withMaxBytes(limit));
+        IntStream.range(0, 100).forEach(key -> cache.put(key, "small"));
+        IntStream.range(100, 130).forEach(key -> cache.get(key, () -> LARGE));
+
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(
+                        () -> assertThat(StreamSupport.stream(stored().entries().spliterator(), false)
+                                        .mapToLong(entry -> entry.getValue().length())
+                                        .sum())
+                                .isBetween(1L, limit));
+
+        cache.put("k", "old");
+        cache.put("k", new byte[(int) limit]);
+        assertThat(cache.get("k")).isNull();
+    }
+
+    @Test
+    void aCacheWithDefaultSettingsLeavesRoomForOtherData() throws Exception {
+        Cache cache = cache(DEFAULTS);
+        var sessions = node.map("sessions", Codecs.utf8(), Codecs.bytes());
+        for (int key = 0; key < 150; key++) {
+            cache.put(key, LARGE);
+            sessions.put("session", Bytes.utf8("request " + key));
+        }
+        node.coordination().mutex("job").acquire().close();
+        assertThat(stored().size()).isBetween(1L, 100L);
+    }
+
+    @Test
+    void aFullNodeServesLoadsAndDropsOutdatedValues() {
+        Cache cache = cache(DEFAULTS);
+        cache.put("k", "old");
+        Ballast.fill(cluster);
+
+        cache.put("k", "new");
+
+        assertThat(cache.get("k")).isNull();
+        assertThat(cache.get("k", () -> "loaded")).isEqualTo("loaded");
+        assertThat(cache.retrieve("k", () -> completedFuture("loaded")).join()).isEqualTo("loaded");
+        assertThat(managers.get(0).statistics(name).skippedPuts()).isEqualTo(3);
+        node.store().clear();
+        await().atMost(Duration.ofSeconds(60))
+                .ignoreExceptionsInstanceOf(OverloadedException.class)
+                .until(() -> stored().put("probe", Bytes.empty()) > 0);
+    }
+}

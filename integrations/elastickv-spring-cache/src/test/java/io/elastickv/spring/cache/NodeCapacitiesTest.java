@@ -1,0 +1,35 @@
+package io.elastickv.spring.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.MemoryInfo;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class NodeCapacitiesTest {
+    private final NodeCapacities capacities = new NodeCapacities();
+
+    private long offHeapCapacity(long stored, long used) {
+        var node = new MemoryInfo("n", true, stored, used, OptionalLong.of(1000), false);
+        return capacities.estimate(List.of(node)).get(0).capacityBytes();
+    }
+
+    @Test
+    void evictionDoesNotLowerTheCapacityOfAProcessThatKeepsItsSize() {
+        assertThat(offHeapCapacity(400, 800)).isEqualTo(600);
+        assertThat(offHeapCapacity(200, 800)).isEqualTo(600);
+    }
+
+    @Test
+    void theCapacityFollowsTheMemoryOfTheApplication() {
+        assertThat(offHeapCapacity(400, 800)).isEqualTo(600);
+        assertThat(offHeapCapacity(400, 900)).isEqualTo(500);
+        assertThat(offHeapCapacity(100, 500)).isEqualTo(600);
+    }
+
+    @Test
+    void aLargeApplicationLeavesRoomForSmallCaches() {
+        assertThat(offHeapCapacity(10, 1020)).isEqualTo(50);
+    }
+}
