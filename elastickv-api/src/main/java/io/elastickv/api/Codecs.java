@@ -27,6 +27,18 @@ public final class Codecs {
          * @return a thread-safe codec
          */
         <T> Codec<T> codec(Class<T> type);
+
+        /**
+         * Creates the JSON codec that {@link #jsonKey} wraps. Unlike the result of {@link #codec}, this codec does not
+         * have to find keys that were stored before {@code jsonKey} existed.
+         *
+         * @param <T> the type of the keys
+         * @param type the class of the keys
+         * @return a thread-safe codec
+         */
+        default <T> Codec<T> keyCodec(Class<T> type) {
+            return codec(type);
+        }
     }
 
     private Codecs() {}
@@ -75,16 +87,20 @@ public final class Codecs {
      * @throws IllegalStateException if the module {@code elastickv-codecs} is not on the class path
      */
     public static <T> Codec<T> json(Class<T> type) {
+        return jsonProvider().codec(type);
+    }
+
+    private static JsonProvider jsonProvider() {
         return ServiceLoader.load(JsonProvider.class, Codecs.class.getClassLoader())
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("No JSON provider was found for Codecs.json."
-                        + " Add io.elastickv:elastickv-codecs to the class path."))
-                .codec(type);
+                        + " Add io.elastickv:elastickv-codecs to the class path."));
     }
 
     /**
-     * Returns a JSON codec for keys that spreads the keys over all slots. This method is a shortcut for
-     * {@code withoutHashTag(json(type))}. The codec does not find keys that were written with {@link #json}.
+     * Returns a JSON codec for keys that spreads the keys over all slots. The codec works like
+     * {@code withoutHashTag(json(type))}, but also applies the annotations of Jackson 3 to keys. The codec does not
+     * find keys that were written with {@link #json}.
      *
      * @param <T> the type of the keys
      * @param type the class of the keys
@@ -92,7 +108,7 @@ public final class Codecs {
      * @throws IllegalStateException if the module {@code elastickv-codecs} is not on the class path
      */
     public static <T> Codec<T> jsonKey(Class<T> type) {
-        return withoutHashTag(json(type));
+        return withoutHashTag(jsonProvider().keyCodec(type));
     }
 
     /**

@@ -10,6 +10,11 @@ public final class JacksonProvider implements Codecs.JsonProvider {
 
     @Override
     public <T> Codec<T> codec(Class<T> type) {
-        return JsonCodecs.of(type);
+        return DefaultJsonCodec.of(type);
+    }
+
+    @Override
+    public <T> Codec<T> keyCodec(Class<T> type) {
+        return DefaultJsonCodec.forNewKeys(type);
     }
 }

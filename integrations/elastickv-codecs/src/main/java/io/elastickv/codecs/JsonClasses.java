@@ -12,15 +12,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonRawValue;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonView;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
+import io.elastickv.codecs.JacksonAdapter.AnnotatedMember;
+import io.elastickv.codecs.JacksonAdapter.Annotations;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -35,12 +28,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Determines which fields of a class must survive a round trip through JSON. Fields that the application excludes on
  * purpose, with {@code transient} or a Jackson annotation, are left out. Thread-safe.
  */
 final class JsonClasses {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonClasses.class);
+
     /**
      * Annotations with which the application omits a property or controls its JSON form. A property that has one of
      * these annotations is not compared after the round trip through JSON.
@@ -52,21 +49,14 @@ final class JsonClasses {
             JsonView.class,
             JacksonInject.class,
             JsonBackReference.class,
-            JsonRawValue.class,
-            JsonSerialize.class,
-            JsonDeserialize.class);
+            JsonRawValue.class);
 
     /**
      * Jackson annotations with which the application may deliberately make a value differ after a round trip through
      * JSON, for example by rounding a time or omitting an empty list.
      */
-    private static final List<Class<? extends Annotation>> ADJUSTING = List.of(
-            JsonFormat.class,
-            JsonInclude.class,
-            JsonSetter.class,
-            JsonAutoDetect.class,
-            JsonSerialize.class,
-            JsonDeserialize.class);
+    private static final List<Class<? extends Annotation>> ADJUSTING =
+            List.of(JsonFormat.class, JsonInclude.class, JsonSetter.class, JsonAutoDetect.class);
 
     /**
      * A field that holds state.
@@ -88,18 +78,19 @@ final class JsonClasses {
      */
     record Shape(List<State> states, boolean opaque, boolean overridesEquals) {}
 
-    private final ObjectMapper mapper;
+    private final JacksonAdapter jackson;
     private final boolean exact;
     private final Map<Class<?>, Shape> shapes = new ConcurrentHashMap<>();
+    private final Set<Class<?>> warned = ConcurrentHashMap.newKeySet();
 
     /** @param exact false if the application configured the mapper, which may then change values on purpose */
-    JsonClasses(ObjectMapper mapper, boolean exact) {
-        this.mapper = mapper;
+    JsonClasses(JacksonAdapter jackson, boolean exact) {
+        this.jackson = jackson;
         this.exact = exact;
     }
 
-    ObjectMapper mapper() {
-        return mapper;
+    JacksonAdapter jackson() {
+        return jackson;
     }
 
     boolean isExact() {
@@ -108,6 +99,17 @@ final class JsonClasses {
 
     Shape of(Class<?> type) {
         return shapes.computeIfAbsent(type, this::describe);
+    }
+
+    /** Logs once that the application's own mapper ignores the annotations of the other Jackson version on a class. */
+    void warnOfIgnoredAnnotations(Class<?> type) {
+        if (ownMapperIgnoresAnnotationsOf(type) && warned.add(type)) {
+            LOG.warn("{}", WrongJacksonException.describe(jackson.version(), type));
+        }
+    }
+
+    private boolean ownMapperIgnoresAnnotationsOf(Class<?> type) {
+        return !exact && !jackson.version().ignoredIn(type).isEmpty() && !jackson.hasMixIn(type);
     }
 
     static boolean isJdk(Class<?> type) {
@@ -119,43 +121,48 @@ final class JsonClasses {
         if (isJdk(type)) {
             return new Shape(List.of(), true, overridesEquals(type));
         }
-        SerializationConfig config = mapper.getSerializationConfig();
-        BeanDescription bean = config.introspect(mapper.constructType(type));
-        AnnotatedClass info = bean.getClassInfo();
+        if (ownMapperIgnoresAnnotationsOf(type)
+                && jackson.version().ignoredIn(type).contains(JacksonVersion.SERIALIZE)) {
+            // The ignored serializer may be a mask, so the value must not be stored.
+            throw new IllegalArgumentException(
+                    "Cannot store the value as JSON: " + WrongJacksonException.describe(jackson.version(), type));
+        }
+        warnOfIgnoredAnnotations(type);
+        JacksonAdapter.Bean bean = jackson.inspect(type);
+        List<Class<? extends Annotation>> customizing = jackson.customizingAnnotations();
         Set<String> excluded = new HashSet<>();
         Set<String> adjusted = new HashSet<>();
-        List<AnnotatedMember> members = new ArrayList<>();
-        info.fields().forEach(members::add);
-        info.memberMethods().forEach(members::add);
-        for (AnnotatedMember member : members) {
-            JsonProperty property = member.getAnnotation(JsonProperty.class);
-            if (hasAny(member, EXCLUDING) || (property != null && property.access() != JsonProperty.Access.AUTO)) {
-                excluded.add(stem(member.getName()));
-            } else if (hasAny(member, ADJUSTING)) {
-                adjusted.add(stem(member.getName()));
+        for (AnnotatedMember member : bean.members()) {
+            Annotations annotations = member.annotations();
+            if (hasAny(annotations, EXCLUDING)
+                    || hasAny(annotations, customizing)
+                    || (annotations.get(JsonProperty.class) instanceof JsonProperty property
+                            && property.access() != JsonProperty.Access.AUTO)) {
+                excluded.add(stem(member.member().getName()));
+            } else if (hasAny(annotations, ADJUSTING)) {
+                adjusted.add(stem(member.member().getName()));
             }
         }
-        JsonIgnoreProperties.Value names = config.getDefaultPropertyIgnorals(type, info);
-        Set<String> ignored = names != null ? names.getIgnored() : Set.of();
-        ignored.forEach(name -> excluded.add(stem(name)));
+        bean.ignored().forEach(name -> excluded.add(stem(name)));
         Set<String> properties = new HashSet<>();
+        bean.properties()
+                .forEach((json, java) -> (bean.ignored().contains(json) ? excluded : properties).add(stem(java)));
         Map<String, Method> getters = new HashMap<>();
-        for (var property : bean.findProperties()) {
-            (ignored.contains(property.getName()) ? excluded : properties).add(stem(property.getInternalName()));
-        }
-        for (AnnotatedMethod method : info.memberMethods()) {
-            if (method.getParameterCount() == 0 && properties.contains(stem(method.getName()))) {
-                getters.put(stem(method.getName()), method.getAnnotated());
+        for (AnnotatedMember member : bean.members()) {
+            if (member.member() instanceof Method method
+                    && method.getParameterCount() == 0
+                    && properties.contains(stem(method.getName()))) {
+                getters.put(stem(method.getName()), method);
             }
         }
-        boolean exactClass = !hasAny(info, ADJUSTING)
-                && !info.hasAnnotation(JsonIncludeProperties.class)
-                && bean.findJsonValueAccessor() == null;
-
+        boolean exactClass = !hasAny(bean.annotations(), ADJUSTING)
+                && !hasAny(bean.annotations(), customizing)
+                && bean.annotations().get(JsonIncludeProperties.class) == null
+                && !bean.hasJsonValue();
         List<State> states = new ArrayList<>();
         for (Field field : instanceFields(type)) {
             String name = stem(field.getName());
-            if (excluded.contains(name) || isIgnorable(field.getType())) {
+            if (excluded.contains(name) || jackson.isIgnorable(field.getType())) {
                 continue;
             }
             if (!field.trySetAccessible()) {
@@ -172,12 +179,6 @@ final class JsonClasses {
         return new Shape(List.copyOf(states), false, overridesEquals(type));
     }
 
-    private boolean isIgnorable(Class<?> type) {
-        SerializationConfig config = mapper.getSerializationConfig();
-        AnnotatedClass info = config.introspectClassAnnotations(type).getClassInfo();
-        return Boolean.TRUE.equals(config.getAnnotationIntrospector().isIgnorableType(info));
-    }
-
     private static List<Field> instanceFields(Class<?> type) {
         return Stream.<Class<?>>iterate(type, next -> !isJdk(next), Class::getSuperclass)
                 .flatMap(declaring -> Stream.of(declaring.getDeclaredFields()))
@@ -187,8 +188,8 @@ final class JsonClasses {
                 .toList();
     }
 
-    private static boolean hasAny(Annotated element, List<Class<? extends Annotation>> annotations) {
-        return annotations.stream().anyMatch(element::hasAnnotation);
+    private static boolean hasAny(Annotations element, List<Class<? extends Annotation>> annotations) {
+        return annotations.stream().anyMatch(kind -> element.get(kind) != null);
     }
 
     /**

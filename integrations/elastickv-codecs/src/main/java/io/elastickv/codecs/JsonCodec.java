@@ -2,15 +2,11 @@ package io.elastickv.codecs;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON codec that reads its own output back and compares the result with the original object. Jackson can write many
@@ -18,16 +14,19 @@ import java.io.UncheckedIOException;
  * object is stored.
  */
 final class JsonCodec<T> implements Codec<T> {
+    static final String STORED_NULL = "The stored JSON is null.";
+
     private final String typeName;
-    private final ObjectWriter writer;
-    private final ObjectReader reader;
+    private final Type type;
     private final JsonClasses classes;
     private final HashTagWarning warning;
 
-    JsonCodec(JsonClasses classes, JavaType type) {
-        this.typeName = type.toCanonical();
-        this.writer = classes.mapper().writerFor(type);
-        this.reader = classes.mapper().readerFor(type);
+    /** Null until first use, because a mapper may refuse the type as soon as the type is bound. */
+    private volatile JacksonAdapter.@Nullable Binding binding;
+
+    JsonCodec(JsonClasses classes, Type type) {
+        this.typeName = classes.jackson().typeName(type);
+        this.type = type;
         this.classes = classes;
         this.warning = new HashTagWarning(typeName, "Codecs.jsonKey or Codecs.withoutHashTag");
     }
@@ -55,6 +54,7 @@ final class JsonCodec<T> implements Codec<T> {
      */
     @Override
     public Bytes encodeKey(T key) {
+        classes.warnOfIgnoredAnnotations(key.getClass());
         byte[] json = write(key);
         readBack(json);
         warning.checkJson(json);
@@ -63,11 +63,7 @@ final class JsonCodec<T> implements Codec<T> {
 
     @Override
     public T decode(Bytes bytes) {
-        try {
-            return requireNonNull(reader.<T>readValue(bytes.toByteArray()), "The stored JSON is null.");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return requireNonNull(read(bytes.toByteArray()), STORED_NULL);
     }
 
     @Override
@@ -75,40 +71,58 @@ final class JsonCodec<T> implements Codec<T> {
         return typeName;
     }
 
-    private byte[] write(T value) {
+    JacksonVersion version() {
+        return classes.jackson().version();
+    }
+
+    byte[] write(T value) {
         try {
-            return writer.writeValueAsBytes(value);
-        } catch (IOException e) {
+            return binding().writer().apply(value);
+        } catch (RuntimeException e) {
             throw rejected("Jackson cannot write the object", e);
         }
     }
 
-    private T readBack(byte[] json) {
+    T readBack(byte[] json) {
+        T copy;
         try {
-            T copy = reader.readValue(json);
-            if (copy == null) {
-                throw new IllegalArgumentException(
-                        "Cannot store this " + typeName + " as JSON: the object would be read back as null.");
-            }
-            return copy;
-        } catch (IOException e) {
+            copy = read(json);
+        } catch (RuntimeException e) {
             throw rejected("Jackson could not read the object back", e);
         }
+        if (copy == null) {
+            throw new IllegalArgumentException(
+                    "Cannot store this " + typeName + " as JSON: the object would be read back as null.");
+        }
+        return copy;
+    }
+
+    @SuppressWarnings("unchecked") // Jackson reads an object of the bound type.
+    private @Nullable T read(byte[] json) {
+        return (T) binding().reader().apply(json);
+    }
+
+    private JacksonAdapter.Binding binding() {
+        JacksonAdapter.Binding bound = binding;
+        if (bound == null) {
+            bound = classes.jackson().bind(type);
+            binding = bound;
+        }
+        return bound;
     }
 
     /**
      * Creates the exception for an object that cannot be stored. The message quotes Jackson's message only if that
      * message describes a type or a limit, because Jackson's other messages may contain the application's data.
      */
-    private IllegalArgumentException rejected(String problem, IOException cause) {
+    private IllegalArgumentException rejected(String problem, RuntimeException failure) {
+        Throwable cause = failure instanceof UncheckedIOException ? failure.getCause() : failure;
         String reason = "See the cause for details.";
-        if (cause instanceof InvalidDefinitionException invalid) {
-            reason = invalid.getOriginalMessage() + ". Change the class or add Jackson annotations.";
-        }
         for (Throwable nested = cause; nested != null; nested = nested.getCause()) {
-            if (nested instanceof StreamConstraintsException limit) {
-                reason = limit.getOriginalMessage();
-            }
+            String message = nested instanceof WrongJacksonException
+                    ? nested.getMessage()
+                    : classes.jackson().safeMessage(nested);
+            reason = message != null ? message : reason;
         }
         return new IllegalArgumentException(
                 "Cannot store this " + typeName + " as JSON: " + problem + ". " + reason, cause);

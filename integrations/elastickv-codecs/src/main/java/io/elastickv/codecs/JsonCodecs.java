@@ -13,7 +13,8 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 
 /**
- * Creates thread-safe codecs that store objects as JSON with Jackson.
+ * Creates thread-safe codecs that store objects as JSON. This class requires Jackson 2. {@link Jackson3Codecs} accepts
+ * the mappers and type references of Jackson 3, and {@link Codecs#json} works with either version.
  *
  * <pre>{@code
  * Codec<List<User>> users = JsonCodecs.of(new TypeReference<List<User>>() {});
@@ -28,8 +29,6 @@ import io.elastickv.api.Codecs;
  * the wrapper only for a new map, because a wrapped codec does not find keys that were written without it.
  */
 public final class JsonCodecs {
-    private static final JsonClasses DEFAULT = new JsonClasses(mapperBuilder().build(), true);
-
     private JsonCodecs() {}
     /**
      * Returns a codec with the default settings. {@link Codecs#json} returns the same kind of codec.
@@ -39,7 +38,7 @@ public final class JsonCodecs {
      * @return a JSON codec
      */
     public static <T> Codec<T> of(Class<T> type) {
-        return new JsonCodec<>(DEFAULT, DEFAULT.mapper().constructType(type));
+        return DefaultJsonCodec.of(type);
     }
     /**
      * Returns a codec for a generic type, with the default settings.
@@ -49,7 +48,7 @@ public final class JsonCodecs {
      * @return a JSON codec
      */
     public static <T> Codec<T> of(TypeReference<T> type) {
-        return new JsonCodec<>(DEFAULT, DEFAULT.mapper().constructType(type));
+        return DefaultJsonCodec.of(type.getType());
     }
     /**
      * Returns a codec that uses a custom mapper. The codec does not change the mapper's configuration.
@@ -60,7 +59,7 @@ public final class JsonCodecs {
      * @return a JSON codec
      */
     public static <T> Codec<T> of(ObjectMapper mapper, Class<T> type) {
-        return new JsonCodec<>(new JsonClasses(mapper, false), mapper.constructType(type));
+        return new JsonCodec<>(new JsonClasses(new Jackson2Adapter(mapper), false), type);
     }
     /**
      * Returns a codec that uses a custom mapper to store objects of a generic type. The codec does not change the
@@ -72,7 +71,7 @@ public final class JsonCodecs {
      * @return a JSON codec
      */
     public static <T> Codec<T> of(ObjectMapper mapper, TypeReference<T> type) {
-        return new JsonCodec<>(new JsonClasses(mapper, false), mapper.constructType(type));
+        return new JsonCodec<>(new JsonClasses(new Jackson2Adapter(mapper), false), type.getType());
     }
     /**
      * Returns a builder with the default settings, as a starting point for a custom mapper. The settings sort

@@ -1,7 +1,5 @@
 package io.elastickv.codecs;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.elastickv.codecs.JsonClasses.Shape;
 import io.elastickv.codecs.JsonClasses.State;
 import java.lang.reflect.Method;
@@ -83,13 +81,14 @@ final class RoundTrip {
     private @Nullable String compare(Pair pair) {
         Object original = pair.original;
         Object copy = pair.copy;
-        if (original == copy || (original instanceof JsonNode && copy instanceof JsonNode)) {
+        if (original == copy
+                || (classes.jackson().isTree(original) && classes.jackson().isTree(copy))) {
             return null;
         }
         if (original == null || copy == null) {
             // Jackson may read a null back as an empty Optional, an empty AtomicReference or a NullNode. No data is
             // lost in these cases, so they do not count as differences.
-            boolean empty = copy instanceof JsonNode
+            boolean empty = classes.jackson().isTree(copy)
                     || (copy instanceof AtomicReference<?> reference && reference.get() == null)
                     || (copy != null && copy.getClass().getName().startsWith("java.util.Optional"));
             return changedUnless(empty, pair);
@@ -302,13 +301,9 @@ final class RoundTrip {
     }
 
     private String json(Object element) {
-        try {
-            return classes.mapper().writeValueAsString(element);
-        } catch (JsonProcessingException e) {
-            // The element may be a map key that Jackson can write only as a key and not as a JSON value. Sort such an
-            // element by its string form.
-            return String.valueOf(element);
-        }
+        // The element may be a map key that Jackson can write only as a key and not as a JSON value. Sort such an
+        // element by its string form.
+        return Objects.requireNonNullElseGet(classes.jackson().text(element), () -> String.valueOf(element));
     }
 
     private void queue(Pair parent, String step, @Nullable Object original, @Nullable Object copy) {

@@ -12,12 +12,8 @@ import com.fasterxml.jackson.databind.ser.std.MapSerializer;
 import com.fasterxml.jackson.databind.type.MapType;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,8 +85,7 @@ final class SortedMaps extends BeanSerializerModifier {
         @Override
         protected Map<?, ?> _orderEntries(Map<?, ?> map, JsonGenerator out, SerializerProvider provider)
                 throws IOException {
-            if (map instanceof SortedMap
-                    || map.keySet().stream().allMatch(key -> key == null || key instanceof Comparable)) {
+            if (JsonOrder.hasNaturalOrder(map)) {
                 try {
                     return super._orderEntries(map, out, provider);
                 } catch (ClassCastException e) {
@@ -102,21 +97,10 @@ final class SortedMaps extends BeanSerializerModifier {
         }
 
         private Map<?, ?> sortedByName(Map<?, ?> map, SerializerProvider provider) throws IOException {
-            List<Map.Entry<String, Map.Entry<?, ?>>> named = new ArrayList<>();
-            for (Map.Entry<?, ?> entry : map.entrySet()) {
-                named.add(Map.entry(nameOf(entry.getKey(), provider), entry));
-            }
-            named.sort(Map.Entry.comparingByKey());
-            Map<Object, Object> sorted = new LinkedHashMap<>();
-            named.forEach(entry ->
-                    sorted.put(entry.getValue().getKey(), entry.getValue().getValue()));
-            return sorted;
+            return JsonOrder.sortedByName(map, key -> nameOf(key, provider));
         }
 
-        private String nameOf(@Nullable Object key, SerializerProvider provider) throws IOException {
-            if (key == null) {
-                return "";
-            }
+        private String nameOf(Object key, SerializerProvider provider) throws IOException {
             try (TokenBuffer buffer = provider.bufferForValueConversion()) {
                 buffer.writeStartObject();
                 _keySerializer.serialize(key, buffer, provider);

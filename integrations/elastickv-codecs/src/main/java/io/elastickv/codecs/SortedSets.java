@@ -20,13 +20,9 @@ import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -46,13 +42,6 @@ final class SortedSets extends BeanSerializerModifier {
         boolean plain = usual instanceof CollectionSerializer || usual instanceof StringCollectionSerializer;
         return plain && type.isTypeOrSubTypeOf(Set.class) ? new Sorting(usual, null) : usual;
     }
-
-    /**
-     * Caches the JSON text of set elements while one value is being serialized. Each element is serialized twice: once
-     * to obtain the text to sort by, and once for the output. Without this cache, each level of nested sets would
-     * therefore double the work.
-     */
-    private record Texts(IdentityHashMap<@Nullable BeanProperty, Map<Object, String>> byProperty) {}
 
     private static final class Sorting extends ContainerSerializer<Set<?>> implements ContextualSerializer {
         private final JsonSerializer<Object> usual;
@@ -100,24 +89,14 @@ final class SortedSets extends BeanSerializerModifier {
 
         @Override
         public void serialize(Set<?> set, JsonGenerator out, SerializerProvider provider) throws IOException {
-            List<Object> elements = new ArrayList<>(set);
-            if (elements.size() > 1) {
-                Texts texts = provider.getAttribute(Texts.class) instanceof Texts known
-                        ? known
-                        : new Texts(new IdentityHashMap<>());
-                provider.setAttribute(Texts.class, texts);
-                Map<Object, String> own = texts.byProperty.computeIfAbsent(property, any -> new IdentityHashMap<>());
-                for (Object element : elements) {
-                    if (!own.containsKey(element)) {
-                        own.put(element, textOf(element, out, provider, texts));
-                    }
-                }
-                elements.sort(Comparator.comparing(element -> own.getOrDefault(element, "")));
-            }
+            JsonOrder order =
+                    provider.getAttribute(JsonOrder.class) instanceof JsonOrder known ? known : new JsonOrder();
+            provider.setAttribute(JsonOrder.class, order);
+            List<Object> elements = order.sorted(set, property, element -> textOf(element, out, provider, order));
             usual.serialize(elements, out, provider);
         }
 
-        private String textOf(Object element, JsonGenerator out, SerializerProvider provider, Texts texts)
+        private String textOf(Object element, JsonGenerator out, SerializerProvider provider, JsonOrder order)
                 throws IOException {
             var text = new StringWriter();
             try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
@@ -128,7 +107,7 @@ final class SortedSets extends BeanSerializerModifier {
                 var fresh = out.getCodec() instanceof ObjectMapper mapper
                         ? mapper.getSerializerProviderInstance()
                         : provider;
-                fresh.setAttribute(Texts.class, texts);
+                fresh.setAttribute(JsonOrder.class, order);
                 usual.serialize(Collections.singleton(element), alone, fresh);
             }
             return text.toString();

@@ -1,0 +1,223 @@
+package io.elastickv.codecs;
+
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.annotation.JsonSerialize;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.deser.DeserializationProblemHandler;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.ClassIntrospector;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+
+/** Adapts a mapper of Jackson 3. */
+final class Jackson3Adapter implements JacksonAdapter {
+    private static final Jackson3Adapter CHECKING = withDefaults(new VersionCheck());
+    private static final Jackson3Adapter IGNORING = withDefaults(new OnlyJackson2Annotations());
+
+    /** The default settings. The mapper refuses classes that were written for Jackson 2. */
+    static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
+
+    /** Imitates the previous release, which used Jackson 2 and so ignored the annotations of Jackson 3. */
+    static final JsonClasses LEGACY = new JsonClasses(IGNORING, true);
+
+    private final ObjectMapper mapper;
+
+    Jackson3Adapter(ObjectMapper mapper) {
+        this.mapper = mapper;
+    }
+
+    private static Jackson3Adapter withDefaults(JacksonAnnotationIntrospector annotations) {
+        return new Jackson3Adapter(Jackson3Codecs.mapperBuilder()
+                .annotationIntrospector(annotations)
+                .addHandler(new UnknownPropertyCounter())
+                .build());
+    }
+
+    /**
+     * Reads JSON that may have been written with or without the annotations of Jackson 3. The reading that recognizes
+     * more property names wins, and the annotations win a tie.
+     */
+    static @Nullable Object readEitherForm(Type type, byte[] json) {
+        AtomicInteger unknown = new AtomicInteger();
+        Object value = CHECKING.readCounting(type, json, unknown);
+        if (unknown.get() == 0) {
+            return value;
+        }
+        try {
+            AtomicInteger unknownToLegacy = new AtomicInteger();
+            Object legacy = IGNORING.readCounting(type, json, unknownToLegacy);
+            return unknownToLegacy.get() < unknown.get() ? legacy : value;
+        } catch (JacksonException e) {
+            return value;
+        }
+    }
+
+    private @Nullable Object readCounting(Type type, byte[] json, AtomicInteger unknown) {
+        return mapper.readerFor(mapper.constructType(type))
+                .withAttribute(UnknownPropertyCounter.class, unknown)
+                .readValue(json);
+    }
+
+    @Override
+    public JacksonVersion version() {
+        return JacksonVersion.THREE;
+    }
+
+    @Override
+    public String typeName(Type type) {
+        return mapper.constructType(type).toCanonical();
+    }
+
+    @Override
+    public Binding bind(Type type) {
+        JavaType resolved = mapper.constructType(type);
+        ObjectWriter writer = Jackson3Serializers.writerOf(mapper).forType(resolved);
+        ObjectReader reader = mapper.readerFor(resolved);
+        return new Binding(writer::writeValueAsBytes, reader::readValue);
+    }
+
+    @Override
+    public @Nullable String text(Object value) {
+        try {
+            return Jackson3Serializers.writerOf(mapper).writeValueAsString(value);
+        } catch (JacksonException e) {
+            return null;
+        }
+    }
+
+    @Override
+    public Bean inspect(Class<?> type) {
+        SerializationConfig config = mapper.serializationConfig();
+        ClassIntrospector introspector = config.classIntrospectorInstance();
+        JavaType resolved = mapper.constructType(type);
+        AnnotatedClass info = introspector.introspectClassAnnotations(resolved);
+        BeanDescription bean = introspector.introspectForSerialization(resolved, info);
+        List<AnnotatedMember> members = new ArrayList<>();
+        info.fields().forEach(field -> members.add(new AnnotatedMember(field.getMember(), field::getAnnotation)));
+        info.memberMethods()
+                .forEach(method -> members.add(new AnnotatedMember(method.getMember(), method::getAnnotation)));
+        Map<String, String> properties = new HashMap<>();
+        bean.findProperties().forEach(property -> properties.put(property.getName(), property.getInternalName()));
+        var ignored = config.getDefaultPropertyIgnorals(type, info);
+        return new Bean(
+                info::getAnnotation,
+                members,
+                properties,
+                ignored != null ? ignored.getIgnored() : Set.of(),
+                bean.findJsonValueAccessor() != null);
+    }
+
+    @Override
+    public List<Class<? extends Annotation>> customizingAnnotations() {
+        return List.of(JsonSerialize.class, JsonDeserialize.class);
+    }
+
+    @Override
+    public boolean isIgnorable(Class<?> type) {
+        SerializationConfig config = mapper.serializationConfig();
+        AnnotatedClass info = config.classIntrospectorInstance().introspectClassAnnotations(mapper.constructType(type));
+        return Boolean.TRUE.equals(config.getAnnotationIntrospector().isIgnorableType(config, info));
+    }
+
+    @Override
+    public boolean hasMixIn(Class<?> type) {
+        return mapper.serializationConfig().findMixInClassFor(type) != null;
+    }
+
+    @Override
+    public boolean isTree(@Nullable Object value) {
+        return value instanceof JsonNode;
+    }
+
+    @Override
+    public @Nullable String safeMessage(Throwable failure) {
+        if (failure instanceof InvalidDefinitionException invalid) {
+            return invalid.getOriginalMessage() + ". Change the class or add Jackson annotations.";
+        }
+        return failure instanceof StreamConstraintsException limit ? limit.getOriginalMessage() : null;
+    }
+
+    /** Checks each class when Jackson first creates a serializer or deserializer for the class. */
+    private static final class VersionCheck extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public Object findSerializer(MapperConfig<?> config, Annotated element) {
+            return super.findSerializer(config, checked(element));
+        }
+
+        @Override
+        public Object findKeySerializer(MapperConfig<?> config, Annotated element) {
+            return super.findKeySerializer(config, checked(element));
+        }
+
+        @Override
+        public Object findDeserializer(MapperConfig<?> config, Annotated element) {
+            return super.findDeserializer(config, checked(element));
+        }
+
+        @Override
+        public Object findKeyDeserializer(MapperConfig<?> config, Annotated element) {
+            return super.findKeyDeserializer(config, checked(element));
+        }
+
+        private static Annotated checked(Annotated element) {
+            if (element instanceof AnnotatedClass) {
+                JacksonVersion.THREE.requireSupport(element.getRawType());
+            }
+            return element;
+        }
+    }
+
+    /** Hides each annotation of Jackson 3 that has no Jackson 2 counterpart on the same class. */
+    private static final class OnlyJackson2Annotations extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected <A extends Annotation> @Nullable A _findAnnotation(Annotated element, Class<A> kind) {
+            Class<?> owner = element instanceof tools.jackson.databind.introspect.AnnotatedMember member
+                    ? member.getDeclaringClass()
+                    : element.getRawType();
+            return JacksonVersion.TWO.ignoredIn(owner).contains(kind.getSimpleName())
+                    ? null
+                    : super._findAnnotation(element, kind);
+        }
+    }
+
+    private static final class UnknownPropertyCounter extends DeserializationProblemHandler {
+        @Override
+        public boolean handleUnknownProperty(
+                DeserializationContext context,
+                JsonParser parser,
+                ValueDeserializer<?> deserializer,
+                Object bean,
+                String name) {
+            if (context.getAttribute(UnknownPropertyCounter.class) instanceof AtomicInteger count) {
+                count.incrementAndGet();
+            }
+            return false;
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.elastickv.codecs;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Executable;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A major version of Jackson. Both versions share the annotations in {@code com.fasterxml.jackson.annotation}, but each
+ * version has its own copy of annotations such as {@code JsonSerialize} and ignores the other version's copy. This
+ * class finds the annotations that a version would ignore. It loads no Jackson class, so either version may be absent.
+ */
+enum JacksonVersion {
+    TWO(
+            "Jackson 2",
+            "com.fasterxml.jackson.",
+            "databind.ObjectMapper",
+            "datatype.jdk8.Jdk8Module",
+            "datatype.jsr310.JavaTimeModule"),
+    THREE("Jackson 3", "tools.jackson.", "databind.ObjectMapper");
+
+    /** The annotation that can mask a value. */
+    static final String SERIALIZE = "JsonSerialize";
+
+    static final String DEPENDENCIES = "Jackson 3 requires tools.jackson.core:jackson-databind. Jackson 2 requires"
+            + " com.fasterxml.jackson.core:jackson-databind, jackson-datatype-jdk8 and jackson-datatype-jsr310.";
+
+    private final String label;
+    private final String root;
+    private final boolean available;
+
+    @SuppressWarnings("ImmutableEnumChecker") // The cache does not change any result.
+    private final ClassValue<Set<String>> ignored = new ClassValue<>() {
+        @Override
+        protected Set<String> computeValue(Class<?> type) {
+            return findIgnored(type);
+        }
+    };
+
+    JacksonVersion(String label, String root, String... requiredClasses) {
+        this.label = label;
+        this.root = root;
+        this.available = Stream.of(requiredClasses).allMatch(name -> exists(root + name));
+    }
+
+    boolean isAvailable() {
+        return available;
+    }
+
+    JacksonVersion other() {
+        return this == TWO ? THREE : TWO;
+    }
+
+    /**
+     * Returns the simple names of the other version's annotations on a class, its members and its supertypes. An
+     * annotation is left out if the same element also has this version's annotation of the same name.
+     */
+    Set<String> ignoredIn(Class<?> type) {
+        return ignored.get(type);
+    }
+
+    /** Throws {@link WrongJacksonException} if this version would not treat the class as its author intended. */
+    void requireSupport(Class<?> type) {
+        if (type.getName().startsWith(other().root + "databind.")
+                || !ignoredIn(type).isEmpty()) {
+            throw new WrongJacksonException(this, type);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return label;
+    }
+
+    private Set<String> findIgnored(Class<?> type) {
+        Set<String> names = new TreeSet<>();
+        if (JsonClasses.isJdk(type) || type.isArray() || type.getName().startsWith(root + "databind.")) {
+            return names;
+        }
+        for (AnnotatedElement element : elementsOf(type)) {
+            Set<String> found = other().annotationsOn(element, new HashSet<>());
+            found.removeAll(annotationsOn(element, new HashSet<>()));
+            names.addAll(found);
+        }
+        if (!available || !other().available) {
+            // Reflection hides annotations whose classes are missing, but the class file still names them.
+            String file = classFile(type);
+            Set<String> own = annotationsIn(file);
+            if (other().available) {
+                names.removeAll(own);
+            } else {
+                other().annotationsIn(file).stream()
+                        .filter(name -> !own.contains(name))
+                        .forEach(names::add);
+            }
+        }
+        Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .forEach(parent -> names.addAll(ignoredIn(parent)));
+        return names;
+    }
+
+    private Set<String> annotationsOn(AnnotatedElement element, Set<Class<?>> visited) {
+        Set<String> names = new HashSet<>();
+        for (Annotation annotation : element.getDeclaredAnnotations()) {
+            Class<?> kind = annotation.annotationType();
+            if (kind.getPackageName().equals(root + "databind.annotation")) {
+                names.add(kind.getSimpleName());
+            } else if (!JsonClasses.isJdk(kind) && visited.add(kind)) {
+                // The application's own annotation can bundle Jackson annotations.
+                names.addAll(annotationsOn(kind, visited));
+                if (!available) {
+                    names.addAll(annotationsIn(classFile(kind)));
+                }
+            }
+        }
+        return names;
+    }
+
+    private Set<String> annotationsIn(String classFile) {
+        Set<String> names = new HashSet<>();
+        Pattern.compile("L" + root.replace('.', '/') + "databind/annotation/(\\w+);")
+                .matcher(classFile)
+                .results()
+                .forEach(match -> names.add(match.group(1)));
+        return names;
+    }
+
+    private static List<AnnotatedElement> elementsOf(Class<?> type) {
+        List<AnnotatedElement> elements = new ArrayList<>(List.of(type));
+        elements.addAll(List.of(type.getDeclaredFields()));
+        for (Executable[] group : List.<Executable[]>of(type.getDeclaredMethods(), type.getDeclaredConstructors())) {
+            for (Executable executable : group) {
+                elements.add(executable);
+                elements.addAll(List.of(executable.getParameters()));
+            }
+        }
+        return elements;
+    }
+
+    /** Returns the bytes of a class as text, or an empty string for a generated class that has no file. */
+    private static String classFile(Class<?> type) {
+        try (InputStream in = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+            return in == null ? "" : new String(in.readAllBytes(), ISO_8859_1);
+        } catch (IOException e) {
+            throw new UncheckedIOException("Cannot read the class file of " + type.getName(), e);
+        }
+    }
+
+    private static boolean exists(String className) {
+        try {
+            Class.forName(className, false, JacksonVersion.class.getClassLoader());
+            return true;
+        } catch (ClassNotFoundException | LinkageError e) {
+            return false;
+        }
+    }
+}
