@@ -46,7 +46,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
             return DeferredNode.of(name(), this::startForTraining);
         }
         boolean test = TestDetection.isTest(environment);
-        if (test && TestDetection.isInherited(environment, "elastickv.data-directory")) {
+        if (test && TestDetection.inheritsNode(environment)) {
             return startInsteadOfProduction();
         }
         Elastickv builder = customize(properties.toBuilder());

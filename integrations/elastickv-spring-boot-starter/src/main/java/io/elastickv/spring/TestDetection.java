@@ -1,7 +1,9 @@
 package io.elastickv.spring;
 
 import java.io.IOException;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -27,21 +29,38 @@ final class TestDetection {
         return environment.containsProperty(MARKER);
     }
 
+    /** Returns whether a test inherits the application's data directory, and names no cluster of its own. */
+    static boolean inheritsNode(Environment environment) {
+        return isInherited(environment, "elastickv.data-directory")
+                && Stream.of("elastickv.seeds", "elastickv.join", "elastickv.dns")
+                        .flatMap(name -> Stream.of(name, name + "[0]"))
+                        .flatMap(name -> find(environment, name).stream())
+                        .allMatch(TestDetection::isFromMainResource);
+    }
+
     /** Returns whether the property is set, and comes from a configuration file that is shipped to production. */
     static boolean isInherited(Environment environment, String name) {
+        return find(environment, name).filter(TestDetection::isFromMainResource).isPresent();
+    }
+
+    private static Optional<ConfigurationProperty> find(Environment environment, String name) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             ConfigurationProperty property = source.getConfigurationProperty(ConfigurationPropertyName.of(name));
             if (property != null) {
-                Origin origin = property.getOrigin();
-                while (origin instanceof PropertySourceOrigin wrapper) {
-                    origin = wrapper.getOrigin();
-                }
-                return origin instanceof TextResourceOrigin text
-                        && text.getResource() != null
-                        && isMainResource(text.getResource());
+                return Optional.of(property);
             }
         }
-        return false;
+        return Optional.empty();
+    }
+
+    private static boolean isFromMainResource(ConfigurationProperty property) {
+        Origin origin = property.getOrigin();
+        while (origin instanceof PropertySourceOrigin wrapper) {
+            origin = wrapper.getOrigin();
+        }
+        return origin instanceof TextResourceOrigin text
+                && text.getResource() != null
+                && isMainResource(text.getResource());
     }
 
     private static boolean isMainResource(Resource resource) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.embedded.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,6 +100,16 @@ class NodeLauncherIT {
         assertThat(data).doesNotExist();
 
         testWithFileIn("target/test-classes", data, "elastickv.port=0")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(data).isNotEmptyDirectory();
+    }
+
+    @Test
+    void aTestThatNamesItsOwnClusterKeepsAllProperties() throws IOException {
+        Path data = directory.resolve("data");
+        int port = FreePorts.choose();
+        testWithFileIn("target/classes", data, "elastickv.port=" + port)
+                .withPropertyValues("elastickv.seeds=127.0.0.1:" + port)
                 .run(context -> assertThat(context).hasNotFailed());
         assertThat(data).isNotEmptyDirectory();
     }
