@@ -190,5 +190,7 @@ class NodeStatisticsIT {
         eventually().until(() -> statistics.watchLag().compareTo(NOTICEABLE) > 0);
         eventually().until(() -> replicas().size() == 1 && followerLags().isEmpty());
         assertThat(statistics.memory()).isPresent();
+        // An orderly stop would first wait for the majority.
+        cluster.crash(0);
     }
 }

@@ -24,9 +24,14 @@ record NearCacheMeters(NearCache<?, ?> cache, Tags tags) implements MeterBinder 
                 "Entries that were removed because they changed",
                 tags,
                 NearCacheStatistics::invalidations);
-        Gauge.builder("elastickv.cache.near.entries", cache, of ->
-                        (double) of.statistics().entries())
-                .description("Entries in the near cache")
+        gauge(registry, "entries", "Entries in the near cache", NearCacheStatistics::entries);
+        gauge(registry, "bytes", "Size of the entries in the near cache", NearCacheStatistics::bytes);
+    }
+
+    private void gauge(
+            MeterRegistry registry, String name, String description, ToDoubleFunction<NearCacheStatistics> value) {
+        Gauge.builder("elastickv.cache.near." + name, cache, of -> value.applyAsDouble(of.statistics()))
+                .description(description)
                 .tags(tags)
                 .register(registry);
     }

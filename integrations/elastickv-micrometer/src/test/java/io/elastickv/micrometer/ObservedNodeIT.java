@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
@@ -42,7 +43,7 @@ class ObservedNodeIT {
 
     @BeforeAll
     static void start() {
-        cluster = LocalCluster.builder().nodes(1).startAndAwaitReady();
+        cluster = LocalCluster.builder().nodes(1).shards(1).drivesPlacement().startAndAwaitReady();
     }
 
     @AfterAll
@@ -166,6 +167,20 @@ class ObservedNodeIT {
                 meters.get("elastickv.locks.wait").tag("outcome", "acquired").timer();
         await().atMost(PATIENCE).until(() -> acquired.count() == 3);
         assertThat(meters.get("elastickv.locks.wait").timers()).hasSize(2);
+    }
+
+    @Test
+    void theSeriesOfAMergedShardDisappear() {
+        node.admin().setAutomation(Automation.OFF, PATIENCE);
+        new ElastickvMetrics(node).bindTo(meters);
+        node.admin().splitShard(node.cluster().shardOfSlot(0).id(), 8_192, PATIENCE);
+        await().atMost(PATIENCE)
+                .until(() -> meters.find("elastickv.shard.reads").meters().size() == 2);
+
+        node.admin().mergeShards(node.cluster().shardOfSlot(0).id(), PATIENCE);
+
+        await().atMost(PATIENCE)
+                .until(() -> meters.find("elastickv.shard.reads").meters().size() == 1);
     }
 
     @Test

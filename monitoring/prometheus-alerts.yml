@@ -1,0 +1,129 @@
+# Alert rules for Elastickv, described in docs/metrics.md. The rules assume one Prometheus job for each cluster.
+groups:
+  - name: elastickv-cluster
+    rules:
+      - alert: ElastickvShardUnavailable
+        expr: elastickv_shards_unavailable > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.node }} cannot use {{ $value }} shards."
+          description: Calls on the keys of these shards fail. Start the nodes that are down, or repair the network.
+
+      - alert: ElastickvMemberUnreachable
+        expr: max by (job) (elastickv_members_unreachable) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A node that stores data is unreachable.
+          description: Another failure may cost a shard its majority. Start the node, or replace it.
+
+      - alert: ElastickvNodeFull
+        expr: elastickv_memory_full == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Node {{ $labels.node }} is full."
+          description: The shards of this node accept only reads and deletes. Delete data, or add memory or nodes.
+
+      - alert: ElastickvMemoryHigh
+        expr: elastickv_memory_used_bytes / elastickv_memory_limit_bytes > 0.85
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory limit."
+          description: The node refuses writes at 100 %. Look for maps that grow, or add memory or nodes.
+
+      - alert: ElastickvCheckpointsFailing
+        expr: increase(elastickv_checkpoints_failed_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Node {{ $labels.node }} could not write a checkpoint."
+          description: The write-ahead log grows until a checkpoint succeeds. Check the disk and the node's messages.
+
+      - alert: ElastickvReplicaLagging
+        expr: max by (job, follower) (elastickv_replica_lag) > 10000
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A replica on node {{ $labels.follower }} is more than 10,000 log entries behind."
+          description: Check the disk, the CPU load and the network of that node.
+
+      - alert: ElastickvHotShard
+        expr: |
+          (
+            sum by (job, shard) (rate(elastickv_shard_reads_total[5m]) + rate(elastickv_shard_writes_total[5m])) > 5000
+          )
+          / on (job) group_left ()
+          sum by (job) (rate(elastickv_shard_reads_total[5m]) + rate(elastickv_shard_writes_total[5m]))
+          > 0.6
+          and on (job) max by (job) (elastickv_shards) > 2
+        for: 30m
+        labels:
+          severity: info
+        annotations:
+          summary: "Shard {{ $labels.shard }} carries {{ $value | humanizePercentage }} of the load."
+          description: The cluster cannot split a single hot key or hash tag. The status page shows the hot keys.
+
+  - name: elastickv-application
+    rules:
+      # The next two rules need elastickv.observe-calls=true. They ignore the application's own exceptions.
+      - alert: ElastickvMapCallsFailing
+        expr: |
+          sum by (job, map) (rate(elastickv_map_calls_seconds_count{error=~"(Unavailable|Overloaded|OutcomeUnknown)Exception"}[5m]))
+          / sum by (job, map) (rate(elastickv_map_calls_seconds_count[5m]))
+          > 0.01
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the calls on map {{ $labels.map }} fail."
+          description: The cluster is unavailable or overloaded. Check the alerts of the cluster.
+
+      - alert: ElastickvStoreCallsFailing
+        expr: |
+          sum by (job) (rate(elastickv_calls_seconds_count{error=~"(Unavailable|Overloaded|OutcomeUnknown)Exception"}[5m]))
+          / sum by (job) (rate(elastickv_calls_seconds_count[5m]))
+          > 0.01
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the calls on the store fail."
+          description: The cluster is unavailable or overloaded. Check the alerts of the cluster.
+
+      - alert: ElastickvLongLockWait
+        expr: elastickv_locks_longest_wait_seconds > 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A call on node {{ $labels.node }} has waited {{ $value | humanizeDuration }} for a lock."
+          description: The status page and the command-line tool show who holds the lock.
+
+      - alert: ElastickvTransactionConflicts
+        expr: |
+          (sum by (job) (rate(elastickv_transactions_conflicts_total[5m])) > 1)
+          / sum by (job) (rate(elastickv_transactions_total[5m]))
+          > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Transactions often run again because of conflicts.
+          description: Declare the keys of the contended transactions, or let the transactions read fewer keys.
+
+      - alert: ElastickvWatchLagging
+        expr: elastickv_watches_lag_seconds > 30
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A watch subscriber on node {{ $labels.node }} is {{ $value | humanizeDuration }} behind."
+          description: A listener is blocked or too slow, or the node cannot reach a watched shard.
