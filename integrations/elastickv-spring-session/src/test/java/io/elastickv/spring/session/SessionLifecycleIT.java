@@ -15,7 +15,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -143,6 +145,31 @@ class SessionLifecycleIT {
         session.setAttribute("slow", true);
         a.save(session);
         assertThat(a.findById(id).getLastAccessedTime()).isEqualTo(latest);
+    }
+
+    @Test
+    void aWriterIsNotStarvedByReadOnlyRequests() {
+        String id = saved(PRINCIPAL_NAME_INDEX_NAME, "ann").getId();
+        AtomicBoolean done = new AtomicBoolean();
+        Runnable reader = () -> {
+            for (int i = 0; i < 100_000 && !done.get(); i++) {
+                access(id, Instant.now());
+            }
+        };
+        var readers = IntStream.range(0, 8)
+                .mapToObj(i -> CompletableFuture.runAsync(reader, task -> new Thread(task).start()))
+                .toList();
+        try {
+            for (int i = 0; i < 20; i++) {
+                var copy = a.findById(id);
+                copy.setAttribute("item" + i, i);
+                a.save(copy);
+            }
+        } finally {
+            done.set(true);
+        }
+        readers.forEach(CompletableFuture::join);
+        assertThat(b.findById(id).getAttributeNames()).hasSize(21);
     }
 
     @Test
