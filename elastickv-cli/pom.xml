@@ -27,6 +27,11 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-jgroups-raft</artifactId>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-status</artifactId>
+            <version>${project.version}</version>
+        </dependency>
         <!-- The next two dependencies override the test scope of the parent POM. -->
         <dependency>
             <groupId>org.jgroups</groupId>
@@ -35,7 +40,7 @@
         <dependency>
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
-            <scope>runtime</scope>
+            <scope>compile</scope>
         </dependency>
         <dependency>
             <groupId>info.picocli</groupId>
@@ -62,4 +67,58 @@
             <scope>test</scope>
         </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-shade-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>executable</id>
+                        <goals>
+                            <goal>shade</goal>
+                        </goals>
+                        <configuration>
+                            <shadedArtifactAttached>true</shadedArtifactAttached>
+                            <shadedClassifierName>executable</shadedClassifierName>
+                            <!-- The tool stores no data, so it needs neither Chronicle Map nor its dependencies. -->
+                            <artifactSet>
+                                <excludes>
+                                    <exclude>net.openhft:*</exclude>
+                                    <exclude>net.java.dev.jna:*</exclude>
+                                    <exclude>com.github.jnr:*</exclude>
+                                    <exclude>com.squareup:javapoet</exclude>
+                                    <exclude>org.ow2.asm:*</exclude>
+                                </excludes>
+                            </artifactSet>
+                            <transformers>
+                                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+                                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
+                                    <mainClass>io.elastickv.cli.Main</mainClass>
+                                    <manifestEntries>
+                                        <Multi-Release>true</Multi-Release>
+                                        <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                                    </manifestEntries>
+                                </transformer>
+                                <!-- Several libraries have a notice with this name. All of them must be kept. -->
+                                <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                                    <resource>META-INF/NOTICE</resource>
+                                </transformer>
+                            </transformers>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-failsafe-plugin</artifactId>
+                <configuration>
+                    <systemPropertyVariables>
+                        <executable.jar>${project.build.directory}/${project.build.finalName}-executable.jar</executable.jar>
+                    </systemPropertyVariables>
+                </configuration>
+            </plugin>
+        </plugins>
+    </build>
 </project>

@@ -1,11 +1,13 @@
 package io.elastickv.cli.internal;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -15,6 +17,13 @@ import picocli.CommandLine.Parameters;
 final class BackupCommands {
 
     private BackupCommands() {}
+
+    private static Consumer<Backups.Progress> progress(ClientSession session) {
+        ProgressLines lines = session.progress();
+        return progress -> lines.report(
+                Figures.word(progress.stage()),
+                (int) (progress.fraction() * 100) + "%, " + progress.entries() + " entries");
+    }
 
     /** The {@code --within} option, which limits the duration of an export or import. */
     private static final class Within {
@@ -47,10 +56,12 @@ final class BackupCommands {
 
         @Override
         public Integer call() {
-            BackupInfo info = session.backups().exportTo(file, within.duration);
-            session.out()
-                    .println("exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
-                            + " bytes, as of " + info.takenAt());
+            BackupInfo info = session.backups().exportTo(file, within.duration, progress(session));
+            session.output()
+                    .result(
+                            info,
+                            "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
+                                    + " bytes, as of " + info.takenAt());
             return ExitCode.OK;
         }
     }
@@ -81,10 +92,16 @@ final class BackupCommands {
         @Override
         public Integer call() {
             ImportResult result = session.backups()
-                    .importFrom(file, overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY, within.duration);
-            session.out()
-                    .println("imported " + result.restored() + " entries as of "
-                            + result.backup().takenAt() + ", " + result.expired() + " had expired");
+                    .importFrom(
+                            file,
+                            overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY,
+                            within.duration,
+                            progress(session));
+            session.output()
+                    .result(
+                            result,
+                            "imported " + result.restored() + " entries as of "
+                                    + result.backup().takenAt() + ", " + result.expired() + " had expired");
             return ExitCode.OK;
         }
     }

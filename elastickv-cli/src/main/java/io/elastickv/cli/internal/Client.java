@@ -1,5 +1,6 @@
 package io.elastickv.cli.internal;
 
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -25,7 +26,7 @@ import picocli.CommandLine.ScopeType;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             " 0:success",
-            " 1:get, delete: the key does not exist",
+            " 1:get, delete: the key does not exist; force-unlock: the lock has no holder",
             " 2:the command line or the request is invalid",
             " 3:not applied: no leader or majority was reached in time, the cluster is overloaded, or a"
                     + " file could not be"
@@ -70,7 +71,15 @@ public final class Client implements Callable<Integer> {
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
-    private final ClientSession session = new ClientSession(this::settings, System.out, System.err);
+    private final ClientSession session;
+
+    Client() {
+        this(System.out, System.err);
+    }
+
+    private Client(PrintStream out, PrintStream err) {
+        session = new ClientSession(this::settings, out, err);
+    }
 
     /**
      * Runs the client on the standard streams and returns the exit code.
@@ -82,9 +91,13 @@ public final class Client implements Callable<Integer> {
             // The file is not named logback.xml, so that it cannot affect other programs on the same class path.
             System.setProperty("logback.configurationFile", "io/elastickv/cli/internal/logging.xml");
         }
-        Client client = new Client();
-        try (ClientSession closing = client.session) {
-            return ClientCommands.commandLine(client, client.session)
+        return run(name, args, System.out, System.err);
+    }
+
+    static int run(String name, String[] args, PrintStream out, PrintStream err) {
+        Client client = new Client(out, err);
+        try (ClientSession session = client.session) {
+            return ClientCommands.commandLine(client, session)
                     .setCommandName(name)
                     .execute(args);
         }

@@ -68,33 +68,36 @@ public final class ClientArguments {
      */
     public static String printable(Bytes key) {
         byte[] bytes = key.toByteArray();
-        StringBuilder text = new StringBuilder();
         try {
-            UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).codePoints().forEach(point -> {
-                if (point == '\\') {
-                    text.append("\\\\");
-                } else if (Character.isISOControl(point)) {
-                    escape(text, point);
-                } else {
-                    text.appendCodePoint(point);
-                }
-            });
+            String decoded = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            return TerminalText.escape(decoded.replace("\\", "\\\\"));
         } catch (CharacterCodingException e) {
-            text.setLength(0);
+            StringBuilder text = new StringBuilder();
             for (byte each : bytes) {
                 if (each == '\\') {
                     text.append("\\\\");
                 } else if (each > ' ' && each < 0x7f) {
                     text.append((char) each);
                 } else {
-                    escape(text, each & 0xff);
+                    text.append(String.format(Locale.ROOT, "\\x%02x", each & 0xff));
                 }
             }
+            return text.toString();
         }
-        return text.toString();
     }
 
-    private static void escape(StringBuilder text, int value) {
-        text.append(String.format(Locale.ROOT, "\\x%02x", value));
+    /** Formats a duration in the form that {@link #duration} parses, with the largest unit that is exact. */
+    static String format(Duration duration) {
+        long seconds = duration.toSeconds();
+        if (duration.toMillisPart() != 0) {
+            return duration.toMillis() + "ms";
+        }
+        if (seconds == 0 || seconds % 60 != 0) {
+            return seconds + "s";
+        }
+        if (duration.toMinutesPart() != 0) {
+            return duration.toMinutes() + "m";
+        }
+        return duration.toHoursPart() != 0 ? duration.toHours() + "h" : duration.toDays() + "d";
     }
 }

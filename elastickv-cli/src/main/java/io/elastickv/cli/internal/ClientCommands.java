@@ -13,8 +13,12 @@ import io.elastickv.api.ScanPage;
 import io.elastickv.api.VersionedValue;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -38,8 +42,15 @@ final class ClientCommands {
                 .addSubcommand(new Explain(session))
                 .addSubcommand(new StatusCommand(session))
                 .addSubcommand(new HeatCommand(session))
+                .addSubcommand(new HotCommand(session))
+                .addSubcommand(new ListCommands.Maps(session))
+                .addSubcommand(new ListCommands.Watches(session))
+                .addSubcommand(new ListCommands.Memory(session))
+                .addSubcommand(new LockCommands.Locks(session))
+                .addSubcommand(new LockCommands.ForceUnlock(session))
+                .addSubcommand(new ServeCommand(session))
                 .addSubcommand(new PlacementCommands.Plan(session))
-                .addSubcommand(new PlacementCommands.Drain(session))
+                .addSubcommand(new DrainCommand(session))
                 .addSubcommand(new PlacementCommands.Split(session))
                 .addSubcommand(new PlacementCommands.Merge(session))
                 .addSubcommand(new PlacementCommands.Move(session))
@@ -52,37 +63,46 @@ final class ClientCommands {
                 .addSubcommand(new ReadyCommand(session))
                 .addSubcommand(new UpgradeCommand(session))
                 .addSubcommand(new LossCommand(session));
-        return CommandLines.prepare(line)
+        JsonOption json = new JsonOption();
+        Output output = session.output();
+        return CommandLines.prepare(line.addMixin("json", json))
                 .registerConverter(Duration.class, ClientArguments::duration)
                 .registerConverter(ReadConsistency.class, ClientArguments::consistency)
-                .setExecutionExceptionHandler((e, failed, parsed) -> report(e, session));
+                .setExecutionStrategy(parsed -> {
+                    output.startCommand(json.isSet());
+                    return new CommandLine.RunLast().execute(parsed);
+                })
+                .setParameterExceptionHandler((e, arguments) -> {
+                    output.startCommand(JsonOption.isAmong(arguments));
+                    String message = CommandLines.firstLine(e);
+                    String command = e.getCommandLine().getCommandSpec().qualifiedName();
+                    return output.error(ExitCode.USAGE, message, List.of(command + ": " + message + " (try --help)"));
+                })
+                .setExecutionExceptionHandler((e, failed, parsed) -> report(e, failed, output));
     }
 
-    private static int report(Exception e, ClientSession session) {
-        String message = CommandLines.firstLine(e);
+    private static int report(Exception e, CommandLine failed, Output output) {
+        String timeoutFlag = Stream.of("--within", "--wait")
+                .filter(failed.getCommandSpec().optionsMap()::containsKey)
+                .findFirst()
+                .orElse("--timeout");
+        String message = FlagNames.inError(CommandLines.firstLine(e), timeoutFlag);
         if (e instanceof InvalidRequestException || e instanceof IllegalArgumentException) {
-            session.err().println("invalid: " + message);
-            return ExitCode.USAGE;
+            return output.error(ExitCode.USAGE, message);
         }
-        if (e instanceof NotAppliedException || e instanceof IllegalStateException) {
-            session.err().println("not applied: " + message);
-            return ExitCode.NOT_APPLIED;
-        }
-        if (e instanceof UncheckedIOException) {
-            session.err().println("not applied: " + message);
-            return ExitCode.NOT_APPLIED;
+        if (e instanceof NotAppliedException
+                || e instanceof IllegalStateException
+                || e instanceof UncheckedIOException) {
+            return output.error(ExitCode.NOT_APPLIED, message);
         }
         if (e instanceof OutcomeUnknownException) {
-            session.err().println("unknown whether applied: " + message);
-            return ExitCode.UNKNOWN;
+            return output.error(ExitCode.UNKNOWN, message);
         }
-        session.err().println("defect: " + e.getClass().getName() + ": " + message);
-        return ExitCode.INTERNAL;
+        return output.error(ExitCode.INTERNAL, e.getClass().getName() + ": " + message);
     }
 
     private static int notFound(ClientSession session) {
-        session.err().println("not found");
-        return ExitCode.NOT_FOUND;
+        return session.output().error(ExitCode.NOT_FOUND, "the key does not exist", List.of("not found"));
     }
 
     @Command(name = "put", mixinStandardHelpOptions = true, description = "Writes a key and prints its new version.")
@@ -110,7 +130,7 @@ final class ClientCommands {
             long version = session.store()
                     .put(Bytes.utf8(key), Bytes.utf8(value), expiry == null ? options : options.expireAfter(expiry))
                     .version();
-            session.out().println("version " + version);
+            session.output().result(Json.of("version", version), "version " + version);
             return ExitCode.OK;
         }
     }
@@ -142,9 +162,13 @@ final class ClientCommands {
             if (found.isEmpty()) {
                 return notFound(session);
             }
-            byte[] value = found.get().value().toByteArray();
-            session.out().write(value, 0, value.length);
-            session.out().println();
+            Output output = session.output();
+            if (output.isJson()) {
+                output.json(found.get());
+            } else {
+                output.raw().writeBytes(found.get().value().toByteArray());
+                output.raw().println();
+            }
             return ExitCode.OK;
         }
     }
@@ -166,7 +190,7 @@ final class ClientCommands {
             if (!session.store().delete(Bytes.utf8(key))) {
                 return notFound(session);
             }
-            session.out().println("deleted");
+            session.output().result(Json.of("deleted", true), "deleted");
             return ExitCode.OK;
         }
     }
@@ -198,10 +222,23 @@ final class ClientCommands {
 
         @Override
         public Integer call() {
-            byte[] start = Bytes.utf8(prefix).toByteArray();
             if (limit < 1) {
                 throw new IllegalArgumentException("--limit " + limit + ": must be positive");
             }
+            Output output = session.output();
+            if (output.isJson()) {
+                List<Bytes> keys = new ArrayList<>();
+                boolean more = scan(keys::add);
+                output.json(Json.of("keys", keys).and("more", more));
+            } else if (scan(key -> output.text(ClientArguments.printable(key)))) {
+                output.notice("more keys exist; output stopped at --limit " + limit);
+            }
+            return ExitCode.OK;
+        }
+
+        /** Passes the matching keys to {@code visitor}, and returns whether the limit has excluded any. */
+        private boolean scan(Consumer<Bytes> visitor) {
+            byte[] start = Bytes.utf8(prefix).toByteArray();
             long printed = 0;
             ScanCursor cursor = ScanCursor.START;
             do {
@@ -211,16 +248,14 @@ final class ClientCommands {
                         continue;
                     }
                     if (printed == limit) {
-                        session.out().flush();
-                        session.err().println("more keys exist; output stopped at --limit " + limit);
-                        return ExitCode.OK;
+                        return true;
                     }
-                    session.out().println(ClientArguments.printable(key));
+                    visitor.accept(key);
                     printed++;
                 }
                 cursor = page.next();
             } while (!cursor.isStart());
-            return ExitCode.OK;
+            return false;
         }
     }
 
@@ -243,11 +278,18 @@ final class ClientCommands {
         public Integer call() {
             ClusterView cluster = session.cluster();
             KeyLocation location = cluster.explain(Bytes.utf8(key));
-            session.out()
-                    .println("slot " + location.slot() + ", shard " + location.shard() + ", leader "
-                            + location.leader().orElse("unknown") + ", epoch " + location.epoch() + ", replicas "
-                            + String.join(
-                                    " ", cluster.shardOfSlot(location.slot()).replicas()));
+            List<String> replicas = cluster.shardOfSlot(location.slot()).replicas();
+            session.output()
+                    .result(
+                            Json.of("slot", location.slot())
+                                    .and("shard", location.shard())
+                                    .and("leader", location.leader())
+                                    .and("epoch", location.epoch())
+                                    .and("replicas", replicas),
+                            "slot " + location.slot() + ", shard " + location.shard() + ", leader "
+                                    + location.leader().orElse("unknown") + ", epoch " + location.epoch()
+                                    + ", replicas "
+                                    + String.join(" ", replicas));
             return ExitCode.OK;
         }
     }

@@ -37,8 +37,8 @@ final class ClientConsole {
     ClientConsole(ClientSession session) {
         this.session = session;
         this.commands = ClientCommands.commandLine(new Root(), session).setParameterExceptionHandler((e, arguments) -> {
-            session.err().println("invalid: " + CommandLines.firstLine(e) + " (try help)");
-            return ExitCode.USAGE;
+            session.output().startCommand(JsonOption.isAmong(arguments));
+            return session.output().error(ExitCode.USAGE, CommandLines.firstLine(e) + " (try help)");
         });
     }
 
@@ -56,6 +56,7 @@ final class ClientConsole {
      * Runs commands until the input ends or the user enters {@code exit}. Returns the exit code of the last command.
      */
     int run() {
+        session.output().keepFormat();
         try (Terminal terminal = terminal()) {
             if (terminal == null) {
                 readPlainly();
@@ -115,13 +116,14 @@ final class ClientConsole {
         if (line.isBlank() || line.stripLeading().startsWith("#")) {
             return true;
         }
+        Output output = session.output();
+        output.startCommand(false);
         List<String> words;
         try {
             words = parser.parse(line, line.length(), Parser.ParseContext.ACCEPT_LINE)
                     .words();
         } catch (SyntaxError e) {
-            session.err().println("invalid: " + CommandLines.firstLine(e));
-            lastCode = ExitCode.USAGE;
+            lastCode = output.error(ExitCode.USAGE, CommandLines.firstLine(e));
             return true;
         }
         switch (words.get(0)) {
@@ -129,12 +131,16 @@ final class ClientConsole {
                 return false;
             }
             case "help" -> {
-                session.out().print(commands.getUsageMessage());
+                if (output.isJson()) {
+                    output.json(Json.of("help", commands.getUsageMessage(CommandLine.Help.Ansi.OFF)));
+                } else {
+                    output.raw().print(commands.getUsageMessage());
+                }
                 lastCode = ExitCode.OK;
             }
             default -> lastCode = commands.execute(words.toArray(new String[0]));
         }
-        session.out().flush();
+        output.raw().flush();
         return true;
     }
 }

@@ -31,8 +31,7 @@ final class ClientSession implements AutoCloseable {
     }
 
     private final Supplier<Settings> settings;
-    private final PrintStream out;
-    private final PrintStream err;
+    private final Output output;
     private @Nullable ElastickvNode node;
 
     /**
@@ -41,16 +40,16 @@ final class ClientSession implements AutoCloseable {
      */
     ClientSession(Supplier<Settings> settings, PrintStream out, PrintStream err) {
         this.settings = settings;
-        this.out = out;
-        this.err = err;
+        this.output = new Output(out, err);
     }
 
-    PrintStream out() {
-        return out;
+    Output output() {
+        return output;
     }
 
-    PrintStream err() {
-        return err;
+    /** Returns a new printer for the progress of one command. */
+    ProgressLines progress() {
+        return new ProgressLines(output::notice, System::nanoTime);
     }
 
     Duration timeout() {
@@ -87,12 +86,13 @@ final class ClientSession implements AutoCloseable {
             if (joined.cluster().shards().isEmpty()) {
                 throw e;
             }
-            err.println("warning: " + CommandLines.firstLine(e));
+            output.warning(CommandLines.firstLine(e));
         }
         return joined;
     }
 
-    private ElastickvNode node() {
+    /** Returns the node, which may not have reached the cluster yet. */
+    ElastickvNode node() {
         ElastickvNode joined = node;
         if (joined == null) {
             Settings chosen = settings.get();

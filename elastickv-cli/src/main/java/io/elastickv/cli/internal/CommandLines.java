@@ -7,7 +7,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The picocli configuration that the sample programs share. */
+/** The picocli configuration that the tool and the demo share. */
 public final class CommandLines {
 
     private CommandLines() {}

@@ -1,12 +1,12 @@
 package io.elastickv.cli.internal;
 
-/** The exit codes of the sample programs. */
+/** The exit codes of the tool and the demo. */
 public final class ExitCode {
 
     public static final int OK = 0;
     /** The demo could not start, or one of its nodes failed. */
     public static final int FAILED = 1;
-    /** The client did not find the key. */
+    /** The client did not find the key, or the lock had no holder. */
     public static final int NOT_FOUND = 1;
     /** The command line or the request is invalid. */
     public static final int USAGE = 2;
@@ -18,4 +18,15 @@ public final class ExitCode {
     public static final int INTERNAL = 70;
 
     private ExitCode() {}
+
+    /** Returns the words with which the tool's error messages for an exit code begin. */
+    static String label(int code) {
+        return switch (code) {
+            case NOT_FOUND -> "not found";
+            case USAGE -> "invalid";
+            case NOT_APPLIED -> "not applied";
+            case UNKNOWN -> "unknown whether applied";
+            default -> "defect";
+        };
+    }
 }

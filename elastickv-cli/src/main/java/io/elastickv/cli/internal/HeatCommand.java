@@ -70,15 +70,17 @@ final class HeatCommand implements Callable<Integer> {
         HeatHistory history = new HeatHistory(columns);
         Set<String> reported = new HashSet<>();
         cluster.operations().forEach(operation -> reported.add(operation.id() + " " + operation.outcome()));
+        Output output = session.output();
         String heading = "";
         long endNanos = System.nanoTime() + length.toNanos();
         for (long next = System.nanoTime(); next - endNanos < 0; next += 1_000_000_000L) {
             reportOperations(cluster, reported);
             List<ShardInfo> shards = cluster.shards();
             String shardLine = HeatText.shards(shards, columns);
-            if (!shardLine.equals(heading) || history.rows().size() % HEADING_EVERY == 0) {
+            if (!output.isJson()
+                    && (!shardLine.equals(heading) || history.rows().size() % HEADING_EVERY == 0)) {
                 heading = shardLine;
-                session.out().println(" ".repeat(9) + shardLine);
+                output.text(" ".repeat(9) + shardLine);
             }
             try {
                 HeatHistory.Row row = history.add(Instant.now(), cluster.slotLoads(session.timeout()));
@@ -86,14 +88,19 @@ final class HeatCommand implements Callable<Integer> {
                 for (double load : row.loads()) {
                     sum += load;
                 }
-                session.out()
-                        .println(TIME.format(row.time().atZone(ZoneId.systemDefault())) + " "
-                                + HeatText.row(row.loads(), Math.max(LEAST_HOT, history.most()), colours) + " "
-                                + Figures.count(sum) + "/s");
+                if (output.isJson()) {
+                    output.json(
+                            Json.of("time", row.time()).and("opsPerSecond", sum).and("columns", row.loads()));
+                } else {
+                    output.raw()
+                            .println(TIME.format(row.time().atZone(ZoneId.systemDefault())) + " "
+                                    + HeatText.row(row.loads(), Math.max(LEAST_HOT, history.most()), colours) + " "
+                                    + Figures.count(sum) + "/s");
+                }
             } catch (ElastickvException e) {
-                session.err().println("warning: " + CommandLines.firstLine(e));
+                output.warning(CommandLines.firstLine(e));
             }
-            session.out().flush();
+            output.raw().flush();
             long wait = next + 1_000_000_000L - System.nanoTime();
             if (wait > 0) {
                 TimeUnit.NANOSECONDS.sleep(wait);
@@ -105,13 +112,15 @@ final class HeatCommand implements Callable<Integer> {
     private void reportOperations(ClusterView cluster, Set<String> reported) {
         for (OperationInfo operation : cluster.operations()) {
             if (reported.add(operation.id() + " " + operation.outcome())) {
-                session.out()
-                        .println("         " + (operation.isRunning() ? "begins " : "ended ") + operation.id() + ": "
-                                + operation.what()
-                                + (operation.isRunning()
-                                        ? " because " + operation.reason()
-                                        : ", " + Figures.word(operation.outcome()) + " in "
-                                                + Figures.duration(operation.duration(Instant.now()))));
+                session.output()
+                        .result(
+                                Json.of("operation", operation),
+                                "         " + (operation.isRunning() ? "begins " : "ended ") + operation.id() + ": "
+                                        + operation.what()
+                                        + (operation.isRunning()
+                                                ? " because " + operation.reason()
+                                                : ", " + Figures.word(operation.outcome()) + " in "
+                                                        + Figures.duration(operation.duration(Instant.now()))));
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.elastickv.cli.internal;
 
 import io.elastickv.api.LostMajority;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -45,19 +46,23 @@ final class LossCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-
         Set<String> lost = new TreeSet<>(lostNodes);
         List<LostMajority> groups = accept
                 ? session.admin().goOnWithout(lost, waiting.atMost())
                 : session.cluster().lostMajorities(lost, waiting.atMost());
-        groups.forEach(group -> session.out().println(group.loss()));
+        List<String> lines = new ArrayList<>();
+        groups.forEach(group -> lines.add(group.loss()));
         if (groups.isEmpty()) {
-            session.out().println("no shard has lost a majority of its replicas");
+            lines.add("no shard has lost a majority of its replicas");
         } else if (accept) {
-            session.out().println("done. Start lost nodes with empty directories only");
+            lines.add("done. Start lost nodes with empty directories only");
         } else {
-            session.out().println("nothing was changed; --accept-loss does it");
+            lines.add("nothing was changed; --accept-loss does it");
         }
+        session.output()
+                .result(
+                        Json.of("lostMajorities", groups).and("recovered", accept && !groups.isEmpty()),
+                        lines.toArray());
         return ExitCode.OK;
     }
 }

@@ -3,11 +3,12 @@ package io.elastickv.cli.internal;
 import io.elastickv.api.Automation;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.api.PlannedOperation;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The client commands that inspect and change the placement of shards. */
@@ -31,72 +32,26 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             PlanInfo plan = session.cluster().plan(session.timeout());
-            session.out().print(text(plan));
+            session.output().result(plan, lines(plan).toArray());
             return ExitCode.OK;
         }
 
-        static String text(PlanInfo plan) {
-            StringBuilder text = new StringBuilder();
-            String line = System.lineSeparator();
-            text.append(plan.summary())
-                    .append("; automation ")
-                    .append(Figures.word(plan.automation()))
-                    .append(line);
+        private static List<String> lines(PlanInfo plan) {
+            List<String> lines = new ArrayList<>();
+            lines.add(plan.summary() + "; automation " + Figures.word(plan.automation()));
             if (plan.operations().isEmpty()) {
-                text.append("nothing to do").append(line);
+                lines.add("nothing to do");
             }
             for (PlannedOperation operation : plan.operations()) {
-                text.append("do    ").append(operation.what()).append(line);
-                text.append("      because ").append(operation.reason()).append(line);
+                lines.add("do    " + operation.what());
+                lines.add("      because " + operation.reason());
             }
-            for (PlanInfo.NotDone not : plan.notDone()) {
-                text.append("leave ").append(not.subject());
-                if (not.count() > 1) {
-                    text.append(" and ").append(not.count() - 1).append(" more");
-                }
-                text.append(" (")
-                        .append(not.rule().toLowerCase(Locale.ROOT).replace('_', ' '))
-                        .append("): ");
-                text.append(not.reason()).append(line);
+            for (PlanInfo.NotDone skipped : plan.notDone()) {
+                String others = skipped.count() > 1 ? " and " + (skipped.count() - 1) + " more" : "";
+                String rule = skipped.rule().toLowerCase(Locale.ROOT).replace('_', ' ');
+                lines.add("leave " + skipped.subject() + others + " (" + rule + "): " + skipped.reason());
             }
-            return text.toString();
-        }
-    }
-
-    @Command(
-            name = "drain",
-            mixinStandardHelpOptions = true,
-            description = "Moves all leaderships and then all replicas off a member, and waits until the member can"
-                    + " be stopped.")
-    static final class Drain implements Callable<Integer> {
-
-        private final ClientSession session;
-
-        @Parameters(index = "0", paramLabel = "NODE")
-        private String node = "";
-
-        @Option(
-                names = "--cancel",
-                description = "Cancels a drain that is in progress, so that the member stays in the cluster.")
-        private boolean cancel;
-
-        @Mixin
-        private Waiting waiting = new Waiting();
-
-        Drain(ClientSession session) {
-            this.session = session;
-        }
-
-        @Override
-        public Integer call() {
-            if (cancel) {
-                session.admin().cancelDrain(node, waiting.atMost());
-                session.out().println("node " + node + " stays");
-                return ExitCode.OK;
-            }
-            session.admin().drainNode(node, waiting.atMost());
-            session.out().println("node " + node + " has no replica any more and may be stopped");
-            return ExitCode.OK;
+            return lines;
         }
     }
 
@@ -124,7 +79,10 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             int child = session.admin().splitShard(shard, slot, waiting.atMost());
-            session.out().println("shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
+                            "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
             return ExitCode.OK;
         }
     }
@@ -150,7 +108,8 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             session.admin().mergeShards(shard, waiting.atMost());
-            session.out().println("shard " + shard + " has the slots of the shard that followed it");
+            session.output()
+                    .result(Json.of("shard", shard), "shard " + shard + " has the slots of the shard that followed it");
             return ExitCode.OK;
         }
     }
@@ -182,7 +141,10 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             session.admin().moveReplica(shard, from, to, waiting.atMost());
-            session.out().println("shard " + shard + " has a replica on " + to + " in place of that on " + from);
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("from", from).and("to", to),
+                            "shard " + shard + " has a replica on " + to + " in place of that on " + from);
             return ExitCode.OK;
         }
     }
@@ -219,7 +181,8 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             session.admin().setAutomation(choice.automation, session.timeout());
-            session.out().println("automation " + Figures.word(choice.automation));
+            session.output()
+                    .result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
             return ExitCode.OK;
         }
     }
@@ -227,8 +190,7 @@ final class PlacementCommands {
     @Command(
             name = "replication",
             mixinStandardHelpOptions = true,
-            description =
-                    "Sets the number of replicas of each shard. Replicas are added or removed in the " + "background.")
+            description = "Sets the number of replicas of each shard. Replicas are added or removed in the background.")
     static final class Replication implements Callable<Integer> {
 
         private final ClientSession session;
@@ -243,7 +205,7 @@ final class PlacementCommands {
         @Override
         public Integer call() {
             session.admin().setReplicationFactor(replicas, session.timeout());
-            session.out().println("replication factor " + replicas);
+            session.output().result(Json.of("replicationFactor", replicas), "replication factor " + replicas);
             return ExitCode.OK;
         }
     }

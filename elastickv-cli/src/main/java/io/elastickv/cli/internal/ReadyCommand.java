@@ -48,12 +48,11 @@ final class ReadyCommand implements Callable<Integer> {
             Readiness readiness = session.cluster().readiness(node, CHECK_TIMEOUT);
             List<String> blockers = toStop ? readiness.needed() : readiness.missing();
             if (blockers.isEmpty()) {
-                session.out().println(toStop ? node + " may stop" : node + " is ready");
+                session.output().result(readiness, toStop ? node + " may stop" : node + " is ready");
                 return ExitCode.OK;
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
-                blockers.forEach(session.err()::println);
-                return ExitCode.NOT_APPLIED;
+                return session.output().error(ExitCode.NOT_APPLIED, String.join("\n", blockers), blockers);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }

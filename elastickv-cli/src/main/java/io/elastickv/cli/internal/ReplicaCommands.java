@@ -35,7 +35,8 @@ final class ReplicaCommands {
         @Override
         public Integer call() {
             session.admin().addReplica(shard, node, waiting.atMost());
-            session.out().println("shard " + shard + " has a replica on " + node);
+            session.output()
+                    .result(Json.of("shard", shard).and("added", node), "shard " + shard + " has a replica on " + node);
             return ExitCode.OK;
         }
     }
@@ -64,7 +65,10 @@ final class ReplicaCommands {
         @Override
         public Integer call() {
             session.admin().removeReplica(shard, node, waiting.atMost());
-            session.out().println("shard " + shard + " has no replica on " + node);
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("removed", node),
+                            "shard " + shard + " has no replica on " + node);
             return ExitCode.OK;
         }
     }

@@ -51,21 +51,35 @@ final class StatusCommand implements Callable<Integer> {
     public Integer call() {
         ClusterView cluster = session.cluster();
         ClusterLoads loads = loads(cluster);
-        session.out()
-                .println("cluster " + cluster.clusterId() + ", replication factor " + cluster.replicationFactor()
-                        + ", automation " + Figures.word(cluster.automation()));
-        session.out().println();
-        session.out().print(nodes(cluster, loads));
-        session.out().println();
-        session.out().print(shards(cluster, loads));
-        if (replicas) {
-            session.out().println();
-            session.out().print(replicas(cluster));
-        }
         List<OperationInfo> shown = shown(cluster.operations(), operations);
+        Output output = session.output();
+        if (output.isJson()) {
+            Json status = Json.of("clusterId", cluster.clusterId())
+                    .and("replicationFactor", cluster.replicationFactor())
+                    .and("automation", cluster.automation())
+                    .and("localNode", cluster.localNode())
+                    .and("nodes", cluster.nodes())
+                    .and("shards", cluster.shards())
+                    .and("loads", loads)
+                    .and("operations", shown);
+            if (replicas) {
+                status.and(
+                        "replicas",
+                        cluster.shards().stream()
+                                .map(shard -> Json.of("shard", shard.id()).and("replicas", replicasOf(shard, cluster)))
+                                .toList());
+            }
+            output.json(status);
+            return ExitCode.OK;
+        }
+        output.text("cluster " + cluster.clusterId() + ", replication factor " + cluster.replicationFactor()
+                + ", automation " + Figures.word(cluster.automation()));
+        output.text("", nodes(cluster, loads), "", shards(cluster, loads));
+        if (replicas) {
+            output.text("", replicas(cluster));
+        }
         if (!shown.isEmpty()) {
-            session.out().println();
-            session.out().print(Figures.operations(shown, Instant.now()));
+            output.text("", Figures.operations(shown, Instant.now()));
         }
         return ExitCode.OK;
     }
@@ -74,7 +88,7 @@ final class StatusCommand implements Callable<Integer> {
         try {
             return cluster.loads(session.timeout());
         } catch (ElastickvException e) {
-            session.err().println("warning: the load figures are unavailable: " + CommandLines.firstLine(e));
+            session.output().warning("the load figures are unavailable: " + CommandLines.firstLine(e));
             return null;
         }
     }
@@ -164,7 +178,7 @@ final class StatusCommand implements Callable<Integer> {
         return table;
     }
 
-    private static String hotKeys(ShardLoadInfo load) {
+    static String hotKeys(ShardLoadInfo load) {
         List<String> texts = new ArrayList<>();
         load.hotKeys().stream()
                 .limit(2)
@@ -174,17 +188,20 @@ final class StatusCommand implements Callable<Integer> {
         return String.join(", ", texts);
     }
 
+    /** Returns the replicas as the shard's leader sees them, or an empty list if no leader answers. */
+    private List<ReplicaInfo> replicasOf(ShardInfo shard, ClusterView cluster) {
+        try {
+            return shard.leader().isPresent() ? cluster.replicas(shard.id(), session.timeout()) : List.of();
+        } catch (ElastickvException e) {
+            session.output().warning(CommandLines.firstLine(e));
+            return List.of();
+        }
+    }
+
     private TextTable replicas(ClusterView cluster) {
         TextTable table = new TextTable("SHARD", "TERM", "REPLICA", "KIND", "MATCH", "LAG");
         for (ShardInfo shard : cluster.shards()) {
-            List<ReplicaInfo> known = new ArrayList<>();
-            if (shard.leader().isPresent()) {
-                try {
-                    known.addAll(cluster.replicas(shard.id(), session.timeout()));
-                } catch (ElastickvException e) {
-                    session.err().println("warning: " + CommandLines.firstLine(e));
-                }
-            }
+            List<ReplicaInfo> known = replicasOf(shard, cluster);
             String term = Long.toString(shard.term());
             String id = Integer.toString(shard.id());
             if (known.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.elastickv.cli.internal;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Formats rows of text as a table whose columns are as wide as their contents. Not thread-safe. */
@@ -14,11 +15,12 @@ public final class TextTable {
         rows.add(headings);
     }
 
+    /** Adds a row. Control characters in the cells are escaped. */
     public void row(String... cells) {
         if (cells.length != rows.get(0).length) {
             throw new IllegalArgumentException(cells.length + " cells for " + rows.get(0).length + " columns");
         }
-        rows.add(cells);
+        rows.add(Arrays.stream(cells).map(TerminalText::escape).toArray(String[]::new));
     }
 
     /** Returns the formatted table, with a line break after each row. */

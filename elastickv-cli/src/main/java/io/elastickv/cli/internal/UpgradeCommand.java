@@ -2,6 +2,8 @@ package io.elastickv.cli.internal;
 
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.UpgradeStatus;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -38,8 +40,10 @@ final class UpgradeCommand implements Callable<Integer> {
             admin.resumeUpgrade(session.timeout());
         }
         UpgradeStatus status = admin.upgradeStatus(session.timeout());
-        session.out().println("cluster version " + status.activeVersion() + (status.held() ? ", held" : ""));
-        status.nodeVersions().forEach((node, version) -> session.out().println(node + " is ready for " + version));
+        List<String> lines = new ArrayList<>();
+        lines.add("cluster version " + status.activeVersion() + (status.held() ? ", held" : ""));
+        status.nodeVersions().forEach((node, version) -> lines.add(node + " is ready for " + version));
+        session.output().result(status, lines.toArray());
         return ExitCode.OK;
     }
 }

@@ -1,9 +1,10 @@
 <configuration>
     <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+    <conversionRule conversionWord="toolMessage" class="io.elastickv.cli.internal.LogMessage"/>
     <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
         <target>System.err</target>
         <encoder>
-            <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n</pattern>
+            <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %toolMessage%n</pattern>
         </encoder>
     </appender>
     <!-- For more detail, run the tool with -Delastickv.log=DEBUG. -->

@@ -66,10 +66,13 @@ class JGroupsRaftClientIT {
                     .contains(founder.cluster().clusterId())
                     .containsPattern("n0 .* member")
                     .containsPattern("n1 .* learner"));
-            assertThat(run(session, "split 0 100", ExitCode.USAGE)).contains("built-in default engine");
+            assertThat(run(session, "split 0 100", ExitCode.USAGE))
+                    .contains("split is not available", "built-in default engine supports split;");
 
-            run(session, "add-replica 0 n1", ExitCode.OK);
-            run(session, "drain n0", ExitCode.OK);
+            assertThat(run(session, "add-replica 0 n1 --json", ExitCode.OK)).contains("{\"shard\":0,\"added\":\"n1\"}");
+            assertThat(run(session, "drain n0 --json", ExitCode.OK))
+                    .contains("node n0: replicas left: 1, leaderships left: ")
+                    .endsWith("{\"node\":\"n0\",\"drained\":true}" + System.lineSeparator());
             founder.close();
             assertThat(run(session, "get key", ExitCode.OK)).contains("value");
         }

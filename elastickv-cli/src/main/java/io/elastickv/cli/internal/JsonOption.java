@@ -1,0 +1,28 @@
+package io.elastickv.cli.internal;
+
+import java.util.Arrays;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** The {@code --json} option, which every command accepts before or after its name. */
+final class JsonOption {
+
+    private static final String NAME = "--json";
+
+    @Option(
+            names = NAME,
+            scope = ScopeType.INHERIT,
+            description = "Prints each result or error as one line of JSON to standard output.")
+    private boolean json;
+
+    boolean isSet() {
+        return json;
+    }
+
+    /** Returns whether the option is among arguments that could not be parsed. */
+    static boolean isAmong(String[] arguments) {
+        return Arrays.stream(arguments)
+                .takeWhile(argument -> !argument.equals("--"))
+                .anyMatch(NAME::equals);
+    }
+}
