@@ -967,6 +967,7 @@
             <id>spring-sample</id>
             <modules>
                 <module>samples/spring-boot</module>
+                <module>samples/spring-boot-3</module>
             </modules>
         </profile>
     </profiles>

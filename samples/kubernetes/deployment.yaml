@@ -29,7 +29,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
       containers:
         - name: app
-          image: counters-app # Replace with your image.
+          image: shop-app # Replace with your image.
           envFrom:
             - configMapRef: {name: app}
             - secretRef: {name: app}

@@ -13,18 +13,41 @@
 
     <artifactId>elastickv-spring-sample</artifactId>
     <name>Elastickv Spring Boot sample</name>
-    <description>A web application whose instances share counters.</description>
+    <description>A small shop whose instances share products, caches, sessions and locks.</description>
     <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples.spring</module.name>
         <maven.deploy.skip>true</maven.deploy.skip>
         <!-- Spring Boot manages the dependency versions, as in a real application. -->
         <enforcer.skip>true</enforcer.skip>
+        <!-- Spring 7 needs newer versions of these libraries than the parent POM chooses. -->
+        <junit.version>6.1.3</junit.version>
+        <shedlock.version>7.2.1</shedlock.version>
     </properties>
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-spring-boot-starter</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-codecs</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-spring-cache</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-spring-session</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>net.javacrumbs.shedlock</groupId>
+            <artifactId>shedlock-spring</artifactId>
+            <version>${shedlock.version}</version>
         </dependency>
         <dependency>
             <groupId>org.springframework.boot</groupId>
@@ -50,6 +73,17 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-spring-boot-test</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework.boot</groupId>
+            <artifactId>spring-boot-starter-test</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded</artifactId>
             <type>test-jar</type>
             <scope>test</scope>
@@ -72,7 +106,7 @@
         </dependencies>
     </dependencyManagement>
     <build>
-        <finalName>counters</finalName>
+        <finalName>shop</finalName>
         <plugins>
             <!-- Off-heap storage needs access to two JDK packages. The manifest grants that access for "java -jar",
                  and the jvmArguments below grant it for "mvn spring-boot:run". -->

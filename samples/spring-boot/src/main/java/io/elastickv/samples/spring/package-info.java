@@ -1,4 +1,4 @@
-/** A web application whose instances share counters. */
+/** A small shop whose instances share products, caches, sessions and locks. */
 @NullMarked
 package io.elastickv.samples.spring;
 

@@ -1,81 +1,65 @@
 package io.elastickv.samples.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.elastickv.api.ElastickvNode;
-import io.elastickv.embedded.FreePorts;
 import io.elastickv.jgroupsraft.JGroupsRaft;
+import io.elastickv.junit.TestCluster;
 import io.elastickv.spring.ElastickvCustomizer;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
+import io.elastickv.spring.test.ElastickvTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.TestConfiguration;
+import org.springframework.context.annotation.Bean;
 
-/** Runs two instances of the unchanged sample and starter on the jgroups-raft engine. */
-@Timeout(180)
+/** Runs the unchanged shop on the jgroups-raft engine. */
+@SpringBootTest(
+        webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+        properties = {"elastickv.request-timeout=60s", "shop.inventory-cron=-"})
+@ElastickvTest(names = {"a", "b", "c"})
 class JGroupsRaftIT {
-    private final HttpClient http = HttpClient.newHttpClient();
-    private final List<Integer> ports = FreePorts.choose(2);
 
-    @TempDir
-    Path directory;
-
-    private ConfigurableApplicationContext start(String name, int port) {
-        ElastickvCustomizer engine = builder -> builder.replication(JGroupsRaft.members("a", "b"));
-        return new SpringApplicationBuilder(CounterApplication.class)
-                .initializers(context -> context.getBeanFactory().registerSingleton("engine", engine))
-                .run(
-                        "--spring.main.banner-mode=off",
-                        "--server.port=0",
-                        "--elastickv.name=" + name,
-                        "--elastickv.port=" + port,
-                        "--elastickv.seeds=127.0.0.1:" + ports.get(0) + ",127.0.0.1:" + ports.get(1),
-                        "--elastickv.data-directory=" + directory.resolve(name));
+    @TestConfiguration
+    static class Engine {
+        @Bean
+        ElastickvCustomizer jgroupsRaft() {
+            return builder -> builder.replication(JGroupsRaft.members("a", "b", "c"));
+        }
     }
 
-    private HttpResponse<String> call(ConfigurableApplicationContext instance, String method, String path)
-            throws Exception {
-        URI uri = URI.create("http://127.0.0.1:" + instance.getEnvironment().getProperty("local.server.port") + path);
-        return http.send(
-                HttpRequest.newBuilder(uri)
-                        .method(method, HttpRequest.BodyPublishers.noBody())
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
-    }
+    private final Customer customer = new Customer();
 
-    private int statusOf(ConfigurableApplicationContext instance, String path) throws Exception {
-        return call(instance, "GET", path).statusCode();
-    }
+    /** Has no session, so its requests do not depend on the store. */
+    private final Customer operator = new Customer();
+
+    @Value("${local.server.port}")
+    int port;
+
+    @Autowired
+    TestCluster cluster;
 
     @Test
-    void theInstancesShareCountersAndReportTheirHealth() throws Exception {
-        try (var first = start("a", ports.get(0))) {
-            assertThat(statusOf(first, "/actuator/health/liveness")).isEqualTo(200);
-            assertThat(statusOf(first, "/actuator/health/readiness")).isEqualTo(503);
-            try (var second = start("b", ports.get(1))) {
-                for (var instance : List.of(first, second)) {
-                    await().atMost(Duration.ofMinutes(1))
-                            .until(() -> statusOf(instance, "/actuator/health/readiness") == 200
-                                    && statusOf(instance, "/actuator/health") == 200);
-                }
-                assertThat(call(first, "POST", "/counters/visits").body()).isEqualTo("1");
-                assertThat(call(second, "POST", "/counters/visits").body()).isEqualTo("2");
-                assertThat(second.getBean(ElastickvNode.class).cluster().shards())
-                        .as("the built-in engine would have eight shards")
-                        .hasSize(1);
-                assertThat(statusOf(second, "/actuator/elastickv")).isEqualTo(200);
-                assertThat(statusOf(second, "/actuator/metrics/elastickv.log.syncs"))
-                        .isEqualTo(200);
-            }
-        }
+    void theShopSellsWithoutOneNodeAndReportsItsHealth() throws Exception {
+        assertThat(cluster.node(0).cluster().shards())
+                .as("the built-in engine would have eight shards")
+                .hasSize(1);
+        operator.awaitStatus(port, "GET /actuator/health/readiness", 200);
+        customer.call(port, "PUT /products/tea?name=Tea&priceCents=450");
+        customer.call(port, "POST /stock/tea?items=10");
+        customer.call(port, "POST /cart/tea");
+
+        cluster.stop(2);
+        assertThat(customer.call(port, "GET /products?text=tea")).contains("450");
+        customer.call(port, "POST /checkout");
+        assertThat(new Warehouse(cluster.restart(2)).count("tea")).isEqualTo(9);
+        operator.call(port, "GET /actuator/elastickv");
+        operator.call(port, "GET /actuator/metrics/elastickv.log.syncs");
+
+        cluster.cutOff(0);
+        operator.awaitStatus(port, "GET /actuator/health", 503);
+        operator.call(port, "GET /actuator/health/liveness");
+        cluster.reconnect(0);
+        operator.awaitStatus(port, "GET /actuator/health", 200);
     }
 }

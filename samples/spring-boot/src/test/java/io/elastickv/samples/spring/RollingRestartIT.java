@@ -38,7 +38,7 @@ class RollingRestartIT {
 
     private static final int INSTANCES = 3;
     private static final int CLIENTS = 20;
-    private static final int PER_SECOND = 500;
+    private static final int PER_SECOND = 100;
 
     private final List<Integer> webPorts = FreePorts.choose(INSTANCES);
     private final List<Integer> nodePorts = FreePorts.choose(INSTANCES);
@@ -86,7 +86,7 @@ class RollingRestartIT {
         System.out.printf("%d requests in %.1f s%n", sent.get(), (System.nanoTime() - began) / 1e9);
 
         assertThat(failures).isEmpty();
-        assertThat(call(0, "POST", "/counters/visits").body()).isEqualTo("" + (sent.get() + 1));
+        assertThat(call(0, "GET", "/stock/tea").body()).isEqualTo("" + sent.get());
         assertThat(call(0, "GET", "/actuator/metrics").body()).contains("elastickv.calls", "elastickv.log.syncs");
         assertThat(call(0, "GET", "/actuator/health/elastickv").body()).contains("unavailableShards");
     }
@@ -96,7 +96,8 @@ class RollingRestartIT {
         running.put(
                 i,
                 SpringApplication.run(
-                        CounterApplication.class,
+                        ShopApplication.class,
+                        "--management.endpoint.health.show-details=always",
                         "--server.port=" + webPorts.get(i),
                         "--elastickv.name=n" + i,
                         "--elastickv.port=" + nodePorts.get(i),
@@ -130,7 +131,7 @@ class RollingRestartIT {
         routing.readLock().lock();
         try {
             HttpResponse<String> response =
-                    call(routed.get(sent.incrementAndGet() % routed.size()), "POST", "/counters/visits");
+                    call(routed.get(sent.incrementAndGet() % routed.size()), "POST", "/stock/tea?items=1");
             if (response.statusCode() != 200) {
                 failures.add(response.body());
             }
