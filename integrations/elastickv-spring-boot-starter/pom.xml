@@ -73,6 +73,22 @@
                 </exclusion>
             </exclusions>
         </dependency>
+        <!-- The JSON codecs use the application's Jackson. Adding Jackson here could change its HTTP converters. -->
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-codecs</artifactId>
+            <version>${project.version}</version>
+            <exclusions>
+                <exclusion>
+                    <groupId>com.fasterxml.jackson.core</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+                <exclusion>
+                    <groupId>com.fasterxml.jackson.datatype</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
         <!-- These two adapters come without their libraries, and are inactive until the application adds one. -->
         <dependency>
             <groupId>io.elastickv</groupId>
@@ -107,12 +123,6 @@
             <artifactId>spring-integration-core</artifactId>
             <version>${spring-integration.version}</version>
             <optional>true</optional>
-            <exclusions>
-                <exclusion>
-                    <groupId>*</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
         </dependency>
         <!-- These modules move an application's caches or sessions into the cluster, so the application must choose
              them. -->
