@@ -2,13 +2,20 @@ package io.elastickv.samples.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.FreePorts;
 import io.elastickv.jgroupsraft.JGroupsRaft;
 import io.elastickv.junit.TestCluster;
 import io.elastickv.spring.ElastickvCustomizer;
 import io.elastickv.spring.test.ElastickvTest;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -61,5 +68,39 @@ class JGroupsRaftIT {
         operator.call(port, "GET /actuator/health/liveness");
         cluster.reconnect(0);
         operator.awaitStatus(port, "GET /actuator/health", 200);
+    }
+
+    @Test
+    void theStarterRunsTheEngineWithoutTheTestAnnotation(@TempDir Path directory) throws Exception {
+        List<Integer> ports = FreePorts.choose(2);
+        String seeds = "127.0.0.1:" + ports.get(0) + ",127.0.0.1:" + ports.get(1);
+        ElastickvCustomizer engine = builder -> builder.replication(JGroupsRaft.members("a", "b"));
+        try (var shop = new SpringApplicationBuilder(ShopApplication.class)
+                .initializers(context -> context.getBeanFactory().registerSingleton("engine", engine))
+                .run(
+                        "--server.port=0",
+                        "--shop.inventory-cron=-",
+                        "--elastickv.name=a",
+                        "--elastickv.request-timeout=60s",
+                        "--elastickv.port=" + ports.get(0),
+                        "--elastickv.seeds=" + seeds,
+                        "--elastickv.data-directory=" + directory.resolve("a"))) {
+            int shopPort = shop.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+            operator.call(shopPort, "GET /actuator/health/liveness");
+            assertThat(operator.send(shopPort, "GET /actuator/health/readiness").statusCode())
+                    .isEqualTo(503);
+
+            Elastickv other = Elastickv.builder()
+                    .name("b")
+                    .port(ports.get(1))
+                    .seeds(seeds)
+                    .requestTimeout(Customer.PATIENCE);
+            engine.customize(other);
+            try (ElastickvNode b = other.dataDirectory(directory.resolve("b")).start()) {
+                operator.awaitStatus(shopPort, "GET /actuator/health/readiness", 200);
+                operator.call(shopPort, "POST /stock/tea?items=2");
+                assertThat(new Warehouse(b).count("tea")).isEqualTo(2);
+            }
+        }
     }
 }
