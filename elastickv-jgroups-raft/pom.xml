@@ -109,6 +109,7 @@
                         <include>io/elastickv/embedded/InventoryIT.java</include>
                         <include>io/elastickv/embedded/JdkContractsIT.java</include>
                         <include>io/elastickv/embedded/MapsIT.java</include>
+                        <include>io/elastickv/embedded/NodeStatisticsIT.java</include>
                         <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
                         <include>io/elastickv/embedded/SessionsIT.java</include>
