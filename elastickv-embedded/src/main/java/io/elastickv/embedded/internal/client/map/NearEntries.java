@@ -195,11 +195,12 @@ final class NearEntries<V> {
     }
 
     void invalidate(Bytes storeKey) {
-        cache.asMap().computeIfPresent(storeKey, (key, entry) -> {
-            if (entry.hasValue()) {
+        // Unlike computeIfPresent, compute also removes an idle entry, which a concurrent read could otherwise revive.
+        cache.asMap().compute(storeKey, (key, entry) -> {
+            if (entry != null && entry.hasValue()) {
                 invalidations.increment();
+                unlink(entry);
             }
-            unlink(entry);
             return null;
         });
     }
