@@ -7,10 +7,13 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ShardLoadInfo;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -67,6 +70,18 @@ class DiskSpaceIT {
                 .untilAsserted(() -> assertThat(dataBytes(cluster, node)).isLessThan(EMPTY_BYTES));
     }
 
+    private static void assertIndependentCheckpoints(File directory) throws IOException {
+        File[] manifests = directory.listFiles((parent, name) -> name.endsWith(".manifest"));
+        assertThat(manifests).hasSize(2);
+        List<String> names = new ArrayList<>();
+        for (File manifest : manifests) {
+            CheckpointManifest.decode(Files.readAllBytes(manifest.toPath()))
+                    .files()
+                    .forEach(file -> names.add(file.name()));
+        }
+        assertThat(names).doesNotHaveDuplicates();
+    }
+
     @Test
     void everyReplicaReleasesTheSpaceOfDeletedExpiredAndOverwrittenValues() {
         try (LocalCluster cluster = start(3, 4)) {
@@ -108,19 +123,23 @@ class DiskSpaceIT {
             store.clear();
             keys.forEach(key -> store.put(key, SMALL));
             awaitSmall(cluster, 0);
+            // Routine checkpoints may share files, and may have made the directory small before the reclaiming begins.
+            File directory = cluster.directoryOf(0).resolve("checkpoints/0").toFile();
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(NoSuchFileException.class)
+                    .untilAsserted(() -> assertIndependentCheckpoints(directory));
             cluster.stop(0);
 
             // File names are ascending numbers, so the last bucket file belongs to the newest checkpoint.
-            File[] files =
-                    cluster.directoryOf(0).resolve("checkpoints/0").toFile().listFiles();
-            File newest = Arrays.stream(files)
+            File newest = Arrays.stream(directory.listFiles())
                     .filter(file -> file.getName().endsWith(".bucket"))
                     .max(Comparator.comparing(File::getName))
                     .orElseThrow();
             Files.write(newest.toPath(), new byte[(int) newest.length()]);
             cluster.restart(0);
             cluster.awaitReady();
-            assertThat(cluster.store(0).size()).isEqualTo(KEYS_PER_SHARD);
+            assertThat(cluster.store(0).withTimeout(PATIENCE).size()).isEqualTo(KEYS_PER_SHARD);
         }
     }
 }

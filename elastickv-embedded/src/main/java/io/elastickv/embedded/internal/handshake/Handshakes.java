@@ -52,6 +52,7 @@ public final class Handshakes implements AutoCloseable {
     private final Supplier<Announcement> self;
     private final @Nullable TlsPolicy policy;
     private final int connectMillis;
+    private final int announcementMillis;
     private final Refusals refusals = new Refusals();
     private final Set<Socket> opening = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -62,6 +63,12 @@ public final class Handshakes implements AutoCloseable {
      * @param policy the TLS settings, or null for plain text
      */
     public Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis) {
+        this(self, policy, connectMillis, ANNOUNCEMENT_MILLIS);
+    }
+
+    /** Lets a test choose how long each end waits for the other end's announcement. */
+    Handshakes(Supplier<Announcement> self, @Nullable TlsPolicy policy, int connectMillis, int announcementMillis) {
+        this.announcementMillis = announcementMillis;
         this.self = self;
         this.policy = policy;
         this.connectMillis = connectMillis;
@@ -126,9 +133,9 @@ public final class Handshakes implements AutoCloseable {
         }
     }
 
-    private static void prepare(Socket socket) throws SocketException {
+    private void prepare(Socket socket) throws SocketException {
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(ANNOUNCEMENT_MILLIS);
+        socket.setSoTimeout(announcementMillis);
     }
 
     /**

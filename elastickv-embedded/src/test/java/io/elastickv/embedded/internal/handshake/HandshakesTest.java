@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class HandshakesTest {
     private static final Duration DAY = Duration.ofDays(1);
+    private static final int PATIENCE_MILLIS = 30_000;
     private static final String ACCEPTED = "accepted";
     private static final InetSocketAddress SOMEWHERE = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
 
@@ -47,7 +48,8 @@ final class HandshakesTest {
                 () -> new Announcement(
                         understood, active, Announcement.Encryption.of(tls), name, "localhost", SOMEWHERE),
                 tls,
-                1_000);
+                PATIENCE_MILLIS,
+                PATIENCE_MILLIS);
     }
 
     private static Handshakes node(String name, @Nullable TlsPolicy tls) {

@@ -172,8 +172,7 @@ final class SpaceReclaimer {
         }
         List<Snapshot> kept = status.checkpoints();
         if (kept.isEmpty() || kept.get(0).index() < replica.target) {
-            // The log before the previous checkpoint is discarded next, so an only voter must be able to fall back on
-            // it.
+            // The previous checkpoint becomes an only voter's last fallback, because the log before it is discarded.
             return isOnlyVoter(status) ? Step.INDEPENDENT_CHECKPOINT : Step.CHECKPOINT;
         }
         if (group.snapshots().pinnedIndex() < replica.target) {

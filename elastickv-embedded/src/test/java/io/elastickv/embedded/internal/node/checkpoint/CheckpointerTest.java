@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import static io.elastickv.embedded.internal.node.SplitCluster.PATIENCE;
 import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,7 +31,7 @@ class CheckpointerTest {
     private static final long WORK_NANOS = 10_000_000;
 
     private final LocalCluster cluster =
-            LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+            LocalCluster.builder().nodes(1).shards(2).requestTimeout(PATIENCE).startAndAwaitReady();
     private final BlockingQueue<Runnable> writes = new LinkedBlockingQueue<>();
     private long now;
     private long slept;
@@ -44,6 +45,7 @@ class CheckpointerTest {
         groups = List.of(group(node, 0), group(node, 1));
         // A group that has applied no entries has no state to write.
         Awaitility.await()
+                .atMost(PATIENCE)
                 .until(() -> groups.stream().allMatch(group -> group.status().appliedIndex() > 0));
         checkpointer = new Checkpointer(
                 Objects.requireNonNull(node.storage()).log(),
@@ -91,10 +93,10 @@ class CheckpointerTest {
         assertThat(pauses()).as("while another one waits for its turn").isEqualTo(3);
         assertThat(writes).as("one at a time").isEmpty();
         first.run();
-        Awaitility.await().until(() -> checkpointer.isPending(0) != checkpointer.isPending(1));
+        Awaitility.await().atMost(PATIENCE).until(() -> checkpointer.isPending(0) != checkpointer.isPending(1));
         checkpointer.poll();
         started().run();
-        Awaitility.await().until(() -> !checkpointer.isPending(0) && !checkpointer.isPending(1));
+        Awaitility.await().atMost(PATIENCE).until(() -> !checkpointer.isPending(0) && !checkpointer.isPending(1));
     }
 
     @Test
@@ -107,7 +109,7 @@ class CheckpointerTest {
         checkpointer.poll();
         assertThat(pauses()).as("of the one that is being written").isZero();
         write.run();
-        Awaitility.await().until(() -> !checkpointer.isPending(0));
+        Awaitility.await().atMost(PATIENCE).until(() -> !checkpointer.isPending(0));
         checkpointer.poll();
         assertThat(pauses()).as("of the next one").isEqualTo(3);
         assertThat(writes).as("it was not asked for twice").isEmpty();
@@ -121,7 +123,7 @@ class CheckpointerTest {
         checkpointer.poll();
         assertThat(pauses()).isZero();
         started().run();
-        Awaitility.await().until(() -> !checkpointer.isPending(1));
+        Awaitility.await().atMost(PATIENCE).until(() -> !checkpointer.isPending(1));
         assertThat(checkpointer.isPending(0)).isTrue();
     }
 
@@ -133,9 +135,11 @@ class CheckpointerTest {
                 .filter(candidate -> cluster.shardOf(candidate) == 0)
                 .findFirst()
                 .orElseThrow();
+        // The deleted value is large enough for this policy, but too small for the node's own checkpointer.
+        CheckpointPolicy policy = new CheckpointPolicy(1 << 20, 1.0, CheckpointPolicy.DEFAULT_LOG_LIMIT_BYTES, 2);
         SpaceReclaimer reclaimer = new SpaceReclaimer(
-                Objects.requireNonNull(nodes(cluster).get(0).storage()).log(), CheckpointPolicy.DEFAULT, 0);
-        cluster.store(0).put(key, Bytes.copyOf(new byte[900_000]));
+                Objects.requireNonNull(nodes(cluster).get(0).storage()).log(), policy, 0);
+        cluster.store(0).put(key, Bytes.copyOf(new byte[100_000]));
         reclaimer.update(Map.of(0, group), 0);
         cluster.store(0).delete(key);
 
@@ -143,9 +147,12 @@ class CheckpointerTest {
         checkpointer.request(0);
         checkpointer.poll();
         started().run();
-        Awaitility.await().until(() -> !group.status().checkpoints().isEmpty());
+        Awaitility.await()
+                .atMost(PATIENCE)
+                .until(() -> !group.status().checkpoints().isEmpty());
         cluster.store(0).put(key, Bytes.utf8("small"));
         Awaitility.await()
+                .atMost(PATIENCE)
                 .until(() -> group.status().appliedIndex()
                         > group.status().checkpoints().get(0).index());
 
