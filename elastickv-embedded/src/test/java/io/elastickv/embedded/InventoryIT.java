@@ -1,6 +1,7 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
@@ -12,6 +13,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchInfo;
 import java.time.Duration;
@@ -102,7 +104,11 @@ class InventoryIT {
 
     @Test
     void watchesAreListedWithTheirSubscribers() {
-        Watch.Registration leaving = map(0, "prices").watch().listen(change -> {});
+        // Two storageless nodes are not connected to each other.
+        ElastickvNode application = cluster.startClient("app");
+        application.awaitReady(PATIENCE);
+        Watch.Registration leaving =
+                application.map("prices", Codecs.utf8(), Codecs.utf8()).watch().listen(change -> {});
         try (Watch.Registration first = map(1, "prices").watch().listen(change -> {});
                 Watch.Registration second = map(1, "prices").watch().listen(change -> {});
                 Watch.Registration plain = client.watch(Bytes.utf8("flag")).listen(change -> {})) {
@@ -112,7 +118,7 @@ class InventoryIT {
                     .untilAsserted(() -> assertThat(admin.watches(PATIENCE))
                             .extracting(WatchInfo::map, WatchInfo::key, WatchInfo::prefix, WatchInfo::subscribers)
                             .containsExactly(
-                                    tuple(Optional.of("prices"), Bytes.empty(), true, Map.of("n0", 1, "n1", 2)),
+                                    tuple(Optional.of("prices"), Bytes.empty(), true, Map.of("app", 1, "n1", 2)),
                                     tuple(Optional.empty(), Bytes.utf8("flag"), false, Map.of("tool", 1))));
             assertThat(admin.watches(PATIENCE).get(0).historyBytes()).isPositive();
 
@@ -123,6 +129,14 @@ class InventoryIT {
                             () -> assertThat(admin.watches(PATIENCE).get(0).subscribers())
                                     .isEqualTo(Map.of("n1", 2)));
         }
+    }
+
+    @Test
+    void aClosedNodeDoesNotReportAnEmptyCluster() {
+        ElastickvNode closed = cluster.startClient("closed");
+        ClusterAdmin closedAdmin = closed.admin();
+        closed.close();
+        assertThatThrownBy(() -> closedAdmin.memory(PATIENCE)).isInstanceOf(UnavailableException.class);
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Implements the parts of {@link ClusterAdmin} that do not depend on the replication engine. Thread-safe. */
 public abstract class AbstractClusterAdmin implements ClusterAdmin {
@@ -31,13 +32,22 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
     private final Inventory inventory;
     private final ControlClient control;
 
-    /** Creates an instance for the node named {@code self}. */
-    protected AbstractClusterAdmin(String self, Router router, NodeServices services, ControlClient control) {
+    /**
+     * Creates an instance for the node named {@code self}.
+     *
+     * @param nodes returns the nodes that this node knows, including itself
+     */
+    protected AbstractClusterAdmin(
+            String self, Router router, NodeServices services, ControlClient control, Supplier<List<NodeInfo>> nodes) {
         this.self = self;
         this.router = router;
         this.store = services.store();
         this.inventory = services.inventory();
         this.control = control;
+        inventory.setReachableNodes(() -> nodes.get().stream()
+                .filter(node -> node.state() == NodeInfo.State.UP)
+                .map(NodeInfo::name)
+                .toList());
     }
 
     @Override
@@ -92,16 +102,6 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
         return store.withTimeout(timeout).await(true, here -> LockAdmin.forceRelease(here, name));
     }
 
-    /** Returns the nodes that this node knows, including itself. */
-    protected abstract List<NodeInfo> nodes();
-
-    private List<String> reachableNodes() {
-        return nodes().stream()
-                .filter(node -> node.state() == NodeInfo.State.UP)
-                .map(NodeInfo::name)
-                .toList();
-    }
-
     @Override
     public List<MapInfo> maps(Duration timeout) {
         return inventory.maps(timeout);
@@ -109,12 +109,12 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
 
     @Override
     public List<WatchInfo> watches(Duration timeout) {
-        return inventory.watches(reachableNodes(), timeout);
+        return inventory.watches(timeout);
     }
 
     @Override
     public List<MemoryInfo> memory(Duration timeout) {
-        return inventory.memory(reachableNodes(), timeout);
+        return inventory.memory(timeout);
     }
 
     private void change(int shardId, boolean add, String target, Duration timeout) {

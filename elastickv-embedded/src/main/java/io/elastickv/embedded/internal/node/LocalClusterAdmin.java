@@ -22,7 +22,6 @@ final class LocalClusterAdmin extends AbstractClusterAdmin {
 
     private final NodeConfig config;
     private final Peers peers;
-    private final Supplier<List<NodeInfo>> nodes;
     private final PlacementView placement;
     private final LostMajorities majorities;
 
@@ -33,17 +32,11 @@ final class LocalClusterAdmin extends AbstractClusterAdmin {
             PlacementView placement,
             ControlProtocol control,
             LostMajorities majorities) {
-        super(context.config().name(), context.router(), services, control);
-        this.nodes = nodes;
+        super(context.config().name(), context.router(), services, control, nodes);
         this.config = context.config();
         this.peers = context.peers();
         this.placement = placement;
         this.majorities = majorities;
-    }
-
-    @Override
-    protected List<NodeInfo> nodes() {
-        return nodes.get();
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.elastickv.jgroupsraft.internal.node;
 import io.elastickv.api.Automation;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;
-import io.elastickv.api.NodeInfo;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.NodeNames;
@@ -25,7 +24,7 @@ final class GroupAdmin extends AbstractClusterAdmin {
     private final Roster roster;
 
     GroupAdmin(String self, Router router, NodeServices services, ControlClient control, Roster roster) {
-        super(self, router, services, control);
+        super(self, router, services, control, roster::nodes);
         this.roster = roster;
     }
 
@@ -33,11 +32,6 @@ final class GroupAdmin extends AbstractClusterAdmin {
     static InvalidRequestException unsupported(String method, String reason) {
         return invalid(method + " is not available with the jgroups-raft engine, " + reason
                 + ". The built-in default engine supports " + method + "; a backup can move the data there");
-    }
-
-    @Override
-    protected List<NodeInfo> nodes() {
-        return roster.nodes();
     }
 
     @Override

@@ -3,22 +3,17 @@ package io.elastickv.embedded.internal.client.inventory;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchInfo;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.codec.ByteReader;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.command.InventoryQuery.Subject;
 import io.elastickv.embedded.internal.command.KeySelector;
-import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.servicestate.Feeds;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -31,24 +26,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Implements the lists of maps, watches and memory in {@link io.elastickv.api.ClusterAdmin}. Thread-safe. */
 public final class Inventory {
-    private static final Logger LOG = LoggerFactory.getLogger(Inventory.class);
-
     private static final Comparator<KeySelector> WATCH_ORDER = Comparator.comparing(
                     KeySelector::bytes, Arrays::compareUnsigned)
             .thenComparing(KeySelector::exact)
             .thenComparing(KeySelector::previousValues);
 
     private final Store store;
-    private final Rpc rpc;
+    private final NodeReports nodeReports;
+    private volatile Supplier<List<String>> reachableNodes = List::of;
 
     /**
      * Creates the inventory of a node, and starts to answer the requests of other nodes.
@@ -64,11 +55,16 @@ public final class Inventory {
             Supplier<Optional<MemoryInfo>> memory,
             Supplier<Map<UUID, Integer>> subscribers) {
         this.store = store;
-        this.rpc = rpc;
-        rpc.register(
-                RpcMethods.NODE_REPORT,
-                (from, payload, responder) -> background.execute(
-                        () -> responder.reply(new NodeReport(memory.get().orElse(null), subscribers.get()).encode())));
+        this.nodeReports = new NodeReports(
+                store,
+                rpc,
+                background,
+                () -> new NodeReport(memory.get().orElse(null), subscribers.get(), reachableNodes.get()));
+    }
+
+    /** Sets the source of the names of the nodes that this node reaches, including its own name. */
+    public void setReachableNodes(Supplier<List<String>> names) {
+        reachableNodes = names;
     }
 
     /** Returns the maps that have entries, ordered by name. */
@@ -80,10 +76,11 @@ public final class Inventory {
                 .toList();
     }
 
-    /** Returns the watches, with their subscribers on the given nodes. */
-    public List<WatchInfo> watches(Collection<String> nodes, Duration timeout) {
+    /** Returns the watches, with their subscribers on all nodes that answer. */
+    public List<WatchInfo> watches(Duration timeout) {
         Store limited = store.withTimeout(timeout);
-        CompletableFuture<SortedMap<String, NodeReport>> asked = reports(nodes, limited);
+        CompletableFuture<SortedMap<String, NodeReport>> asked =
+                nodeReports.collect(reachableNodes.get(), true, limited.deadlineNanos());
         Map<KeySelector, Long> histories = new TreeMap<>(WATCH_ORDER);
         for (Item watch : read(Subject.WATCHES, limited)) {
             histories.put(ByteReader.decode("watch", watch.id(), KeySelector::read), watch.bytes());
@@ -114,9 +111,14 @@ public final class Inventory {
                 Collections.unmodifiableMap(subscribers));
     }
 
-    /** Returns the memory of the given nodes, leaving out those that store no data or do not answer. */
-    public List<MemoryInfo> memory(Collection<String> nodes, Duration timeout) {
-        return store.withTimeout(timeout).await(false, here -> reports(nodes, here)).values().stream()
+    /** Returns the memory of the nodes that store data and that answer. */
+    public List<MemoryInfo> memory(Duration timeout) {
+        SortedMap<String, NodeReport> reports = store.withTimeout(timeout)
+                .await(false, here -> nodeReports.collect(reachableNodes.get(), false, here.deadlineNanos()));
+        if (store.hasEnded()) {
+            throw new UnavailableException("the node is closed or has stopped serving");
+        }
+        return reports.values().stream()
                 .flatMap(report -> Stream.ofNullable(report.memory()))
                 .toList();
     }
@@ -125,35 +127,5 @@ public final class Inventory {
         long deadlineNanos = limited.deadlineNanos();
         limited.await(false, ThirdVersion::await);
         return ShardInventories.read(limited, subject, deadlineNanos);
-    }
-
-    /** Asks the nodes in parallel. The future completes with the reports that arrive within the store's timeout. */
-    private CompletableFuture<SortedMap<String, NodeReport>> reports(Collection<String> nodes, Store limited) {
-        SortedMap<String, NodeReport> reports = new ConcurrentSkipListMap<>();
-        long timeoutNanos = limited.deadlineNanos() - limited.nanoTime();
-        return Futures.all(nodes.stream().map(node -> ask(node, timeoutNanos, reports)))
-                .thenApply(answered -> reports);
-    }
-
-    private CompletableFuture<Boolean> ask(String node, long timeoutNanos, Map<String, NodeReport> into) {
-        CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        rpc.call(node, RpcMethods.NODE_REPORT, new byte[0], timeoutNanos, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    into.put(node, NodeReport.decode(node, answer));
-                } catch (MalformedMessageException e) {
-                    LOG.debug("the report of node {} cannot be read", node, e);
-                } finally {
-                    answered.complete(true);
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                answered.complete(false);
-            }
-        });
-        return answered;
     }
 }

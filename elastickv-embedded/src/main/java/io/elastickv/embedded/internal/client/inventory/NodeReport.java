@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param memory the node's memory, or null if the node stores no data
  * @param subscribers the number of the node's subscribers by the ID of their watch
+ * @param peers the names of the nodes that the node reaches
  */
-record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers) {
+record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers, List<String> peers) {
     private static final int VERSION = 1;
 
     byte[] encode() {
@@ -30,6 +32,7 @@ record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers) {
             subscribers.forEach((watch, count) -> out.putLong(watch.getMostSignificantBits())
                     .putLong(watch.getLeastSignificantBits())
                     .putVarint(count));
+            out.putVarint(peers.size()).putEach(peers, out::putUtf8);
         });
     }
 
@@ -49,7 +52,7 @@ record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers) {
             for (int left = in.getCount(2 * Long.BYTES + 1); left > 0; left--) {
                 subscribers.put(new UUID(in.getLong(), in.getLong()), in.getVarint(Integer.MAX_VALUE));
             }
-            return new NodeReport(memory, subscribers);
+            return new NodeReport(memory, subscribers, in.getList(in.getCount(Short.BYTES), in::getUtf8));
         });
     }
 
