@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  * starts after the running writes, and later writes start after the clear.
  *
  * <p>A cache may lose a value, but must not keep an outdated one. A put therefore becomes a removal if the put fails or
- * if the queue is half full. If the queue is full, one clear replaces all waiting writes. Removals and clears are
- * repeated until they succeed.
+ * if its value does not fit into the {@link QueueBudget}. A put also becomes a removal if another write fails while the
+ * put is waiting, because other nodes may change or evict the key before the outage ends. If the budget is exceeded,
+ * one clear replaces all waiting writes. Removals and clears are repeated until they succeed.
  */
 final class BackgroundWrites {
     static final int MAX_RUNNING = 256;
-    static final long MAX_BYTES = 32L << 20;
 
     private static final int BYTES_PER_WRITE = 160;
     private static final Executor RETRIES = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
@@ -60,6 +60,11 @@ final class BackgroundWrites {
         @Nullable
         Bytes value;
 
+        /** The number of failed attempts in this cache at the time when the value was queued. */
+        long failuresBefore;
+
+        boolean started;
+
         /** Completes when the current attempt ends, or when a clear replaces this write. */
         CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
@@ -71,6 +76,7 @@ final class BackgroundWrites {
     private final String name;
     private final Target target;
     private final CacheCounters counters;
+    private final QueueBudget budget;
     private final RareWarning failed;
     private final RareWarning overflowed;
     private final RareWarning abandoned;
@@ -83,13 +89,14 @@ final class BackgroundWrites {
     private final Map<String, Write> running = new HashMap<>();
     private @Nullable Write waitingClear;
     private @Nullable Write runningClear;
-    private long bytes;
+    private long failures;
     private boolean closed;
 
-    BackgroundWrites(String name, Target target, CacheCounters counters) {
+    BackgroundWrites(String name, Target target, CacheCounters counters, QueueBudget budget) {
         this.name = name;
         this.target = target;
         this.counters = counters;
+        this.budget = budget;
         this.failed = new RareWarning("A background write to the cache " + name + " has failed. Other nodes may read"
                 + " an outdated value until the cluster is available again and the entry is removed.");
         this.overflowed = new RareWarning("The cache " + name + " is cleared, because too many background writes"
@@ -107,16 +114,18 @@ final class BackgroundWrites {
             if (write == null) {
                 write = new Write(key);
                 waiting.put(key, write);
-                bytes += sizeOf(write);
+                budget.add(sizeOf(write));
             }
             dropValue(write);
-            if (value != null && bytes + value.length() > MAX_BYTES / 2) {
+            if (value != null && !budget.hasRoomForValue(value.length())) {
                 counters.skippedPuts.increment();
             } else if (value != null) {
                 write.value = value;
-                bytes += value.length();
+                write.failuresBefore = failures;
+                budget.add(value.length());
             }
-            full = bytes > MAX_BYTES;
+            // A cache with few waiting writes is not cleared, because other caches have used up the budget.
+            full = budget.isExceeded() && waiting.size() > MAX_RUNNING;
         }
         if (full) {
             overflowed.log(null);
@@ -132,7 +141,7 @@ final class BackgroundWrites {
         synchronized (this) {
             idle = false;
             for (Write write : waiting.values()) {
-                bytes -= sizeOf(write);
+                budget.add(-sizeOf(write));
                 replaced.add(write.attempt);
             }
             waiting.clear();
@@ -157,7 +166,7 @@ final class BackgroundWrites {
         }
         synchronized (this) {
             Write last = lastWrite(key);
-            return last == null ? null : new Pending(last.value);
+            return last == null ? null : new Pending(currentValue(last));
         }
     }
 
@@ -182,7 +191,7 @@ final class BackgroundWrites {
                 .orTimeout(WAIT_SECONDS, TimeUnit.SECONDS)
                 .exceptionally(failure -> {
                     throw new UnavailableException(
-                            "The call was not applied, because an earlier background write to" + " the cache " + name
+                            "The call was not applied, because an earlier background write" + " to the cache " + name
                                     + " has not succeeded yet. Try again when the cluster is available.");
                 });
     }
@@ -236,7 +245,8 @@ final class BackgroundWrites {
     private void attempt(Write write) {
         Bytes value;
         synchronized (this) {
-            value = write.value;
+            value = currentValue(write);
+            write.started = true;
         }
         CompletableFuture<?> result;
         if (write.key == null) {
@@ -256,8 +266,11 @@ final class BackgroundWrites {
         boolean expired = System.nanoTime() - write.createdNanos > RETRY_NANOS;
         synchronized (this) {
             attempt = write.attempt;
-            if (failure != null && write.value != null) {
-                counters.skippedPuts.increment();
+            if (failure != null) {
+                failures++;
+                if (write.value != null) {
+                    counters.skippedPuts.increment();
+                }
             }
             dropValue(write);
             retry = failure != null && !closed && !expired;
@@ -267,7 +280,7 @@ final class BackgroundWrites {
                 runningClear = null;
             } else {
                 running.remove(write.key);
-                bytes -= sizeOf(write);
+                budget.add(-sizeOf(write));
             }
         }
         if (retry) {
@@ -283,9 +296,18 @@ final class BackgroundWrites {
         }
     }
 
+    /** Returns the value of a write, after turning the write into a removal if it has waited during a failure. */
+    private @Nullable Bytes currentValue(Write write) {
+        if (write.value != null && !write.started && write.failuresBefore != failures) {
+            counters.skippedPuts.increment();
+            dropValue(write);
+        }
+        return write.value;
+    }
+
     private void dropValue(Write write) {
         if (write.value != null) {
-            bytes -= write.value.length();
+            budget.add(-write.value.length());
             write.value = null;
         }
     }

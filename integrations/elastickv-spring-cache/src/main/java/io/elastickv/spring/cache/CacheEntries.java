@@ -124,8 +124,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     void put(String key, Bytes value) {
         markers.cancel(key);
         try {
-            if (memory.admit(key, value).join()) {
-                map.put(key, value);
+            if (memory.writeIfRoom(key, value, () -> map.put(key, value)).isPresent()) {
                 counters.puts.increment();
                 return;
             }
@@ -141,8 +140,9 @@ final class CacheEntries implements BackgroundWrites.Target {
     @Override
     public CompletableFuture<?> putAsync(String key, Bytes value) {
         return markers.cancelAsync(key)
-                .thenCompose(any -> memory.admit(key, value))
-                .thenCompose(room -> room ? map.async().put(key, value).thenApply(any -> true) : completedFuture(false))
+                .thenCompose(any ->
+                        memory.writeIfRoomAsync(key, value, () -> map.async().put(key, value)))
+                .thenApply(Optional::isPresent)
                 .exceptionally(this::refused)
                 .thenCompose(stored ->
                         count(stored) ? completedFuture(true) : map.async().remove(key));
@@ -154,14 +154,15 @@ final class CacheEntries implements BackgroundWrites.Target {
      * @throws OverloadedException if there is no room, because the caller relies on the value being stored
      */
     boolean replace(String key, long version, Bytes value) {
-        if (!memory.admit(key, value).join()) {
+        Optional<Boolean> replaced = memory.writeIfRoom(key, value, () -> map.compareAndSet(key, version, value));
+        if (replaced.isEmpty()) {
             counters.skippedPuts.increment();
             throw new OverloadedException(
                     "The cache " + name + " has no room for the value. Raise the cache's limit in bytes, or add memory"
                             + " to the cluster.",
                     Duration.ofSeconds(1));
         }
-        return map.compareAndSet(key, version, value) && count(true);
+        return replaced.get() && count(true);
     }
 
     boolean remove(String key) {
@@ -209,9 +210,9 @@ final class CacheEntries implements BackgroundWrites.Target {
             value = loader.get();
             Bytes encoded = encode(value.orElse(null));
             try {
-                stored = memory.admit(key, encoded).join()
-                        ? markers.commit(key, marker.get(), before.version, encoded) && count(true)
-                        : count(false);
+                Condition unchanged = marker.get();
+                stored = countCommit(memory.writeIfRoom(
+                        key, encoded, () -> markers.commit(key, unchanged, before.version, encoded)));
             } catch (OverloadedException e) {
                 stored = count(refused(e));
             }
@@ -256,10 +257,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     private CompletableFuture<Optional<Object>> commitAsync(
             String key, Condition marker, long version, Optional<Object> value) {
         Bytes encoded = encode(value.orElse(null));
-        return memory.admit(key, encoded)
-                .thenCompose(room -> room
-                        ? markers.commitAsync(key, marker, version, encoded).thenApply(stored -> stored && count(true))
-                        : completedFuture(count(false)))
+        return memory.writeIfRoomAsync(key, encoded, () -> markers.commitAsync(key, marker, version, encoded))
+                .thenApply(this::countCommit)
                 .exceptionally(failure -> count(refused(failure)))
                 .thenCompose(stored -> stored
                         ? completedFuture(value)
@@ -281,6 +280,11 @@ final class CacheEntries implements BackgroundWrites.Target {
             return false;
         }
         throw new CompletionException(cause);
+    }
+
+    /** Counts the result of a load, which is empty if there was no room. A cancelled load is not counted. */
+    private boolean countCommit(Optional<Boolean> committed) {
+        return committed.isEmpty() ? count(false) : committed.get() && count(true);
     }
 
     private boolean count(boolean stored) {

@@ -3,8 +3,10 @@ package io.elastickv.spring.cache;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.File;
+import java.lang.reflect.Field;
 import java.net.URI;
 import java.nio.charset.Charset;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -58,6 +60,15 @@ final class CacheKeys {
     private CacheKeys() {}
 
     static String text(@Nullable Object key) {
+        try {
+            return convert(key);
+        } catch (StackOverflowError e) {
+            throw new IllegalArgumentException(
+                    "A cache key cannot contain itself. Use a key expression or a KeyGenerator.");
+        }
+    }
+
+    private static String convert(@Nullable Object key) {
         if (key == null) {
             return "null";
         }
@@ -71,12 +82,12 @@ final class CacheKeys {
             return group("list", list.stream());
         }
         if (key instanceof Set<?> set) {
-            return group("set", set.stream().map(CacheKeys::text).sorted());
+            return group("set", set.stream().map(CacheKeys::convert).sorted());
         }
         if (key instanceof SimpleKey) {
             // SimpleKey has no getter for its arguments, so read the private field. The field is part of the serialized
             // form of SimpleKey, so its name is stable.
-            return "arguments:" + text(new DirectFieldAccessor(key).getPropertyValue("params"));
+            return "arguments:" + convert(new DirectFieldAccessor(key).getPropertyValue("params"));
         }
         Class<?> type = key.getClass();
         if (type.isArray()) {
@@ -94,8 +105,24 @@ final class CacheKeys {
         // The rules above come first, because they determine the keys that earlier releases have stored.
         return jdkText(key)
                 .or(() -> springDataText(key))
+                .or(() -> fieldsText(key))
                 .orElseThrow(() -> new IllegalArgumentException("A cache key cannot contain an object of " + type
-                        + ". Use a record, a key expression or a KeyGenerator."));
+                        + ", because the object is compared by identity or its fields cannot be read. Implement equals,"
+                        + " or use a record, a key expression or a KeyGenerator."));
+    }
+
+    private static Optional<String> fieldsText(Object key) {
+        return ComparedFields.of(key)
+                .map(fields -> group(
+                        key.getClass().getName(),
+                        fields.entrySet().stream()
+                                .flatMap(field -> Stream.of(nameOf(field.getKey(), key), field.getValue()))));
+    }
+
+    /** Qualifies the name of an inherited field, because a subclass may declare a field with the same name. */
+    private static String nameOf(Field field, Object key) {
+        Class<?> owner = field.getDeclaringClass();
+        return owner == key.getClass() ? field.getName() : owner.getName() + "." + field.getName();
     }
 
     /** Returns a short replacement for a text that is too long for a key of the store. */
@@ -112,7 +139,7 @@ final class CacheKeys {
     private static Optional<String> jdkText(Object key) {
         if (key instanceof Map<?, ?> map) {
             return Optional.of(
-                    group("map", map.entrySet().stream().map(CacheKeys::text).sorted()));
+                    group("map", map.entrySet().stream().map(CacheKeys::convert).sorted()));
         }
         if (key instanceof Map.Entry<?, ?> entry) {
             return parts("entry", entry.getKey(), entry.getValue());
@@ -143,6 +170,10 @@ final class CacheKeys {
         }
         if (key instanceof Class<?> type) {
             return parts("class", type.getName());
+        }
+        if (key instanceof Path path && !path.getFileSystem().equals(FileSystems.getDefault())) {
+            // The same path can exist in several archives.
+            return parts("path", path.toString(), path.toUri().toString());
         }
         if (key instanceof Path || key instanceof File) {
             return parts(key instanceof Path ? "path" : "file", key.toString());
@@ -179,6 +210,11 @@ final class CacheKeys {
 
     /** Reads the paging and sorting types of Spring Data by reflection, because Spring Data is optional. */
     private static Optional<String> springDataText(Object key) {
+        Class<?> comparing = ComparedFields.ownerOfEquals(key.getClass());
+        if (comparing != Object.class && !comparing.getName().startsWith("org.springframework.data.")) {
+            // An application's own subtype may compare more than the standard properties.
+            return Optional.empty();
+        }
         Optional<Class<?>> pageable = springDataType(key, "Pageable");
         if (pageable.isPresent()) {
             return Boolean.TRUE.equals(call(pageable.get(), key, "isPaged"))
@@ -223,6 +259,6 @@ final class CacheKeys {
     }
 
     private static String group(String kind, Stream<?> parts) {
-        return parts.map(CacheKeys::text).collect(Collectors.joining(",", kind + "(", ")"));
+        return parts.map(CacheKeys::convert).collect(Collectors.joining(",", kind + "(", ")"));
     }
 }

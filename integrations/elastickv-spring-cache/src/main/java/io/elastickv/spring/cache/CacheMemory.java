@@ -3,6 +3,7 @@ package io.elastickv.spring.cache;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.OverloadedException;
@@ -14,9 +15,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
@@ -25,7 +28,8 @@ import org.apache.commons.logging.LogFactory;
  *
  * <p>A background check measures the nodes and the caches, evicts entries if necessary, and grants a credit of bytes
  * that the caches of this manager may write. The next check starts when half of the credit is spent, or after five
- * seconds. A writer that has spent the whole credit waits for the check, so a burst cannot outrun the measurements.
+ * seconds. Once the whole credit is spent, writers wait for a new credit, so a burst cannot outrun the measurements. A
+ * write that is still in flight when a check starts also counts against the new credit.
  */
 final class CacheMemory {
     /** The share of the fullest node's capacity at which caches shrink. */
@@ -39,6 +43,12 @@ final class CacheMemory {
 
     private static final double SKIP_NEGLIGIBLE_AT = 0.95;
 
+    /** The share of the fullest node's capacity above which a put is skipped if it gets no credit in time. */
+    private static final double CAUTIOUS_AT = 0.5;
+
+    /** The share of all cached bytes that one check evicts if a node is short of memory. */
+    private static final double SHRINK_BY = 0.1;
+
     /** The number of replicas and concurrent writers that are assumed to share the remaining room of a node. */
     private static final int WRITERS = 8;
 
@@ -47,7 +57,7 @@ final class CacheMemory {
     private static final int OVERHEAD_PER_ENTRY = 128;
     private static final long PERIOD_MILLIS = 5_000;
     private static final long SHRINKING_PERIOD_MILLIS = 200;
-    private static final long WRITER_WAIT_SECONDS = 5;
+    private static final long WRITER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LISTING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -67,6 +77,8 @@ final class CacheMemory {
     // The remaining fields, and the fields of the accounts, are guarded by this.
     private long credit = LEAST_CREDIT;
     private long spent;
+    private long inFlight;
+    private boolean cautious;
     private long startedChecks;
     private boolean checking;
     private boolean closed;
@@ -91,23 +103,69 @@ final class CacheMemory {
             return room;
         }
 
-        /** Returns a future of whether an entry may be stored. The future never fails, and completes within seconds. */
-        CompletableFuture<Boolean> admit(String key, Bytes value) {
+        /** Runs a write of an entry if there is room. Returns the result of the write, or empty if it was skipped. */
+        <T> Optional<T> writeIfRoom(String key, Bytes value, Supplier<T> write) {
             long bytes = (long) key.length() + value.length();
+            if (!admit(bytes, System.nanoTime() + WRITER_WAIT_NANOS).join()) {
+                return Optional.empty();
+            }
+            try {
+                return Optional.of(write.get());
+            } finally {
+                ended(bytes);
+            }
+        }
+
+        /** The non-blocking form of {@link #writeIfRoom}. */
+        <T> CompletableFuture<Optional<T>> writeIfRoomAsync(
+                String key, Bytes value, Supplier<CompletableFuture<T>> write) {
+            long bytes = (long) key.length() + value.length();
+            return admit(bytes, System.nanoTime() + WRITER_WAIT_NANOS)
+                    .thenCompose(admitted -> admitted
+                            ? completedFuture(key)
+                                    .thenCompose(any -> write.get())
+                                    .whenComplete((result, failure) -> ended(bytes))
+                                    .thenApply(Optional::of)
+                            : completedFuture(Optional.empty()));
+        }
+
+        /** Returns a future of whether an entry may be stored. The future never fails and completes by the deadline. */
+        private CompletableFuture<Boolean> admit(long bytes, long deadlineNanos) {
             if (!room || bytes > maxBytes) {
                 return completedFuture(false);
             }
+            long leftNanos = deadlineNanos - System.nanoTime();
+            CompletableFuture<Boolean> checked;
             synchronized (CacheMemory.this) {
-                spent += bytes + OVERHEAD_PER_ENTRY;
-                unmeasuredBytes += bytes;
-                writtenBytes += bytes;
-                writtenEntries++;
-                if (startedChecks == 0 || spentShare() >= 0.5) {
-                    startCheck();
+                if (spentShare() < 1 || closed || (leftNanos <= 0 && !cautious)) {
+                    spent += bytes + OVERHEAD_PER_ENTRY;
+                    inFlight += bytes + OVERHEAD_PER_ENTRY;
+                    unmeasuredBytes += bytes;
+                    writtenBytes += bytes;
+                    writtenEntries++;
+                    checkIfDue();
+                    return completedFuture(true);
                 }
-                return spentShare() <= 1 || closed
-                        ? completedFuture(true)
-                        : nextResult.copy().completeOnTimeout(true, WRITER_WAIT_SECONDS, TimeUnit.SECONDS);
+                checkIfDue();
+                checked = nextResult.copy();
+            }
+            return leftNanos <= 0
+                    ? completedFuture(false)
+                    : checked.completeOnTimeout(false, leftNanos, TimeUnit.NANOSECONDS)
+                            .thenCompose(any -> admit(bytes, deadlineNanos));
+        }
+
+        private void ended(long bytes) {
+            synchronized (CacheMemory.this) {
+                inFlight -= bytes + OVERHEAD_PER_ENTRY;
+                checkIfDue();
+            }
+        }
+
+        /** A check is useless while all unmeasured writes are in flight, because the check could not see them. */
+        private void checkIfDue() {
+            if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
+                startCheck();
             }
         }
 
@@ -168,12 +226,12 @@ final class CacheMemory {
         long blindCredit;
         Map<String, Long> unmeasured = new HashMap<>();
         synchronized (this) {
-            spentBefore = spent;
+            spentBefore = spent - inFlight;
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
         // While the nodes cannot be measured, the credit grows gradually. A full node still rejects writes.
-        Verdict verdict = new Verdict(true, blindCredit, false);
+        Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);
         } catch (InterruptedException e) {
@@ -186,11 +244,12 @@ final class CacheMemory {
     }
 
     /** The result of a check. If entries were evicted, the next check follows soon. */
-    private record Verdict(boolean room, long credit, boolean trimmed) {}
+    private record Verdict(boolean room, boolean cautious, long credit, boolean trimmed) {}
 
     private synchronized CompletableFuture<Boolean> finish(Verdict verdict, long spentBefore, Map<String, Long> seen) {
         checking = false;
         room = verdict.room || closed;
+        cautious = verdict.cautious;
         credit = verdict.credit;
         spent -= spentBefore;
         accounts.forEach((map, account) -> account.unmeasuredBytes -= seen.getOrDefault(map, 0L));
@@ -204,24 +263,22 @@ final class CacheMemory {
         List<Usage> nodes = measureNodes();
         boolean scarce = fill(nodes) >= SHRINK_AT;
         boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
-        List<MapInfo> caches = scarce || limited ? measureCaches() : List.of();
-        long total = caches.stream()
-                .mapToLong(cache -> cache.bytes() + OVERHEAD_PER_ENTRY * cache.entries())
-                .sum();
-        boolean shrink = nodes.stream()
-                .anyMatch(usage -> usage.fill() >= SHRINK_AT && total >= NEGLIGIBLE * usage.capacityBytes());
-        Map<String, Long> limits = new HashMap<>();
-        for (MapInfo cache : caches) {
-            Account account = accounts.get(cache.name());
-            double kept = Math.min(shrink ? 0.9 : 1, account == null ? 1 : (double) account.maxBytes / cache.bytes());
-            if (kept < 1) {
-                limits.put(cache.name(), (long) (kept * cache.entries()));
+        // If the caches cannot be measured or trimmed, the measurement of the nodes must still stop the writers.
+        boolean shrink = scarce;
+        Map<String, Long> limits = Map.of();
+        try {
+            List<MapInfo> caches = scarce || limited ? measureCaches() : List.of();
+            long total = caches.stream().mapToLong(CacheMemory::sizeOf).sum();
+            shrink = nodes.stream()
+                    .anyMatch(usage -> usage.fill() >= SHRINK_AT && total >= NEGLIGIBLE * usage.capacityBytes());
+            limits = limitsOf(caches, shrink ? sizeAfterShrinking(caches, total) : Long.MAX_VALUE);
+            MapTrimming.trim(node, limits, TIMEOUT);
+            if (shrink) {
+                shrinking.log(null);
+                nodes = measureNodes();
             }
-        }
-        MapTrimming.trim(node, limits, TIMEOUT);
-        if (shrink) {
-            shrinking.log(null);
-            nodes = measureNodes();
+        } catch (ElastickvException e) {
+            LOG.debug("The caches could not be measured or trimmed. The attempt will be repeated.", e);
         }
         boolean hasRoom = fill(nodes) < (shrink ? SKIP_AT : SKIP_NEGLIGIBLE_AT);
         if (!hasRoom) {
@@ -231,7 +288,44 @@ final class CacheMemory {
                 .mapToLong(usage -> (long) (SKIP_AT * usage.capacityBytes()) - usage.storedBytes())
                 .min()
                 .orElse(blindCredit * WRITERS);
-        return new Verdict(hasRoom, Math.max(LEAST_CREDIT, Math.min(MOST_CREDIT, free / WRITERS)), !limits.isEmpty());
+        long granted = Math.max(LEAST_CREDIT, Math.min(MOST_CREDIT, free / WRITERS));
+        return new Verdict(hasRoom, fill(nodes) >= CAUTIOUS_AT, granted, !limits.isEmpty());
+    }
+
+    /** Returns the numbers of entries to keep in the caches that exceed the given size or their own limit. */
+    private Map<String, Long> limitsOf(List<MapInfo> caches, long largestSize) {
+        Map<String, Long> limits = new HashMap<>();
+        for (MapInfo cache : caches) {
+            Account account = accounts.get(cache.name());
+            double kept = Math.min(
+                    (double) largestSize / sizeOf(cache),
+                    account == null ? 1 : (double) account.maxBytes / cache.bytes());
+            if (kept < 1) {
+                limits.put(cache.name(), (long) (kept * cache.entries()));
+            }
+        }
+        return limits;
+    }
+
+    /**
+     * Returns the size to which the largest caches must shrink. Smaller caches keep their entries, so that a flood of
+     * writes to one cache does not empty the others.
+     */
+    private static long sizeAfterShrinking(List<MapInfo> caches, long total) {
+        long[] sizes = caches.stream().mapToLong(CacheMemory::sizeOf).sorted().toArray();
+        long remaining = (long) ((1 - SHRINK_BY) * total);
+        for (int i = 0; i < sizes.length; i++) {
+            long share = remaining / (sizes.length - i);
+            if (sizes[i] > share) {
+                return share;
+            }
+            remaining -= sizes[i];
+        }
+        return Long.MAX_VALUE;
+    }
+
+    private static long sizeOf(MapInfo cache) {
+        return cache.bytes() + OVERHEAD_PER_ENTRY * cache.entries();
     }
 
     private static double fill(List<Usage> nodes) {

@@ -30,6 +30,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     private final ElastickvNode node;
     private final CacheSettings defaults;
     private final CacheMemory memory;
+    private final QueueBudget queues = QueueBudget.forThisHeap();
     private final Map<String, MapCache> caches = new ConcurrentHashMap<>();
 
     /** The listeners for new caches. The monitor of this list also guards the creation of caches. */
@@ -70,7 +71,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
         List<Consumer<String>> notified;
         synchronized (listeners) {
             notified = caches.containsKey(name) ? List.of() : List.copyOf(listeners);
-            cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, memory));
+            cache = caches.computeIfAbsent(name, any -> new MapCache(node, name, settings, memory, queues));
         }
         notified.forEach(listener -> listener.accept(name));
         return cache;

@@ -29,14 +29,14 @@ final class MapCache implements Cache {
     private final SharedLoads loads;
     private final boolean alwaysInBackground;
 
-    MapCache(ElastickvNode node, String name, CacheSettings settings, CacheMemory memory) {
+    MapCache(ElastickvNode node, String name, CacheSettings settings, CacheMemory memory, QueueBudget queues) {
         this.name = name;
         this.map = settings.open(node, CacheEntries.MAP_PREFIX + name, settings.valueCodec());
         this.entries = new CacheEntries(node, name, settings, memory, counters);
         this.near = settings.nearCache()
                 .map(options -> new NearReads(node, name, settings, options, entries))
                 .orElse(null);
-        this.writes = new BackgroundWrites(name, near != null ? near : entries, counters);
+        this.writes = new BackgroundWrites(name, near != null ? near : entries, counters, queues);
         this.loads = new SharedLoads(node, entries, writes, settings);
         this.alwaysInBackground = settings.writesInBackground();
     }

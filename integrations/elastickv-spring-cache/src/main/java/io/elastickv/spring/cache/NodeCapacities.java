@@ -1,15 +1,18 @@
 package io.elastickv.spring.cache;
 
 import io.elastickv.api.MemoryInfo;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Estimates how much of each node's capacity for data is in use. Not thread-safe. */
 final class NodeCapacities {
     /** An off-heap node accepts this share of its limit as data, even if the application uses all other memory. */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
+
+    /** How often the last report of a silent node is reused. A node that is nearly full may answer late. */
+    private static final int REMEMBERED_MEASUREMENTS = 3;
 
     /** The data that a node stores, and the amount of data at which the node would be full. */
     record Usage(long storedBytes, long capacityBytes) {
@@ -18,34 +21,53 @@ final class NodeCapacities {
         }
     }
 
-    private record Peak(long storedBytes, long usedBytes) {}
+    /**
+     * The last measurement of a node.
+     *
+     * @param reusableBytes the space of deleted off-heap entries that the process has not returned to the system
+     * @param missed the number of later measurements that the node has not answered
+     */
+    private record Report(MemoryInfo info, long reusableBytes, int missed) {}
 
-    private Map<String, Peak> peaks = new HashMap<>();
+    private Map<String, Report> reports = new HashMap<>();
 
     /** Returns the usage of the nodes that have a known limit. */
     List<Usage> estimate(List<MemoryInfo> nodes) {
-        Map<String, Peak> previous = peaks;
-        peaks = new HashMap<>();
-        List<Usage> usages = new ArrayList<>();
+        Map<String, Report> previous = reports;
+        reports = new HashMap<>();
+        previous.forEach((name, report) -> {
+            if (report.missed < REMEMBERED_MEASUREMENTS) {
+                reports.put(name, new Report(report.info, report.reusableBytes, report.missed + 1));
+            }
+        });
         for (MemoryInfo node : nodes) {
-            long stored = Math.max(1, node.offHeap() ? node.storedBytes() : node.usedBytes());
-            // A process reuses the space of deleted off-heap entries, but rarely shrinks. The space therefore stays
-            // available unless the process has become clearly smaller, for example by a restart.
-            Peak peak = previous.get(node.node());
-            if (peak == null || stored > peak.storedBytes || node.usedBytes() < 0.9 * peak.usedBytes) {
-                peak = new Peak(stored, node.usedBytes());
-            }
-            peaks.put(node.node(), peak);
-            if (node.full()) {
-                usages.add(new Usage(stored, stored));
-            } else if (node.limitBytes().isPresent()) {
-                long limit = node.limitBytes().getAsLong();
-                long capacity = node.offHeap()
-                        ? Math.max(peak.storedBytes + limit - node.usedBytes(), (long) (LEAST_OFF_HEAP_SHARE * limit))
-                        : limit;
-                usages.add(new Usage(stored, Math.max(1, capacity)));
-            }
+            Report last = previous.get(node.node());
+            reports.put(node.node(), new Report(node, last == null ? 0 : reusableBytes(last, node), 0));
         }
-        return usages;
+        return reports.values().stream()
+                .flatMap(report -> usageOf(report).stream())
+                .toList();
+    }
+
+    /** A process reuses the space of deleted entries, unless the process has shrunk in the meantime. */
+    private static long reusableBytes(Report last, MemoryInfo now) {
+        long deleted = last.info.storedBytes() - now.storedBytes();
+        long returned = Math.max(0, last.info.usedBytes() - now.usedBytes());
+        return now.full() ? 0 : Math.max(0, last.reusableBytes + deleted - returned);
+    }
+
+    private static Optional<Usage> usageOf(Report report) {
+        MemoryInfo node = report.info;
+        long stored = Math.max(1, node.offHeap() ? node.storedBytes() : node.usedBytes());
+        if (node.full()) {
+            return Optional.of(new Usage(stored, stored));
+        }
+        if (node.limitBytes().isEmpty()) {
+            return Optional.empty();
+        }
+        long limit = node.limitBytes().getAsLong();
+        long free = report.reusableBytes + limit - node.usedBytes();
+        long capacity = node.offHeap() ? Math.max(stored + free, (long) (LEAST_OFF_HEAP_SHARE * limit)) : limit;
+        return Optional.of(new Usage(stored, Math.max(1, capacity)));
     }
 }

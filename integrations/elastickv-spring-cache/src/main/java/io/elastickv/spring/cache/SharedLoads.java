@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If a load fails or is cancelled, a waiting caller runs its own loader.
  *   <li>If a loader asks for its own key, the nested loader runs at once.
  *   <li>If a wait takes too long, one waiting caller takes over. This ends cycles between threads or nodes.
+ *   <li>A caller that has waited too long for loads that fail one after another stops waiting.
  * </ul>
  */
 final class SharedLoads {
@@ -68,6 +69,7 @@ final class SharedLoads {
             return loader.get();
         }
         Duration wait = Duration.ofMillis(waitMillis());
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wait.toMillis());
         var mine = new Load();
         boolean takenOver = false;
         for (boolean first = true; !takenOver; first = false) {
@@ -84,7 +86,7 @@ final class SharedLoads {
             if (cached != null) {
                 return cached;
             }
-            takenOver = outcome == Outcome.TIMED_OUT && loads.replace(key, other, mine);
+            takenOver = stopsWaiting(key, other, mine, outcome, deadlineNanos);
         }
         Optional<Object> value = null;
         try {
@@ -108,7 +110,8 @@ final class SharedLoads {
      */
     CompletableFuture<Optional<Object>> loadAsync(
             String key, Supplier<CompletableFuture<Optional<Object>>> loader, long waitMillis) {
-        return loadAsync(key, () -> runAsLoaderOf(entries.lockOf(key), loader), waitMillis, true);
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMillis);
+        return loadAsync(key, () -> runAsLoaderOf(entries.lockOf(key), loader), waitMillis, deadlineNanos, true);
     }
 
     /** Returns whether the current thread is running the loader of a key. */
@@ -122,7 +125,11 @@ final class SharedLoads {
     }
 
     private CompletableFuture<Optional<Object>> loadAsync(
-            String key, Supplier<CompletableFuture<Optional<Object>>> loader, long waitMillis, boolean first) {
+            String key,
+            Supplier<CompletableFuture<Optional<Object>>> loader,
+            long waitMillis,
+            long deadlineNanos,
+            boolean first) {
         var mine = new Load();
         Load other = loads.putIfAbsent(key, mine);
         if (other == null) {
@@ -138,9 +145,9 @@ final class SharedLoads {
                         if (found.value() != null) {
                             return completedFuture(found.value());
                         }
-                        return outcome == Outcome.TIMED_OUT && loads.replace(key, other, mine)
+                        return stopsWaiting(key, other, mine, outcome, deadlineNanos)
                                 ? leadAsync(key, mine, loader)
-                                : loadAsync(key, loader, waitMillis, false);
+                                : loadAsync(key, loader, waitMillis, deadlineNanos, false);
                     });
         });
     }
@@ -159,6 +166,13 @@ final class SharedLoads {
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;
+    }
+
+    /** Returns whether a waiting caller now runs its own loader. Only one caller takes over from a slow load. */
+    private boolean stopsWaiting(String key, Load other, Load mine, Outcome outcome, long deadlineNanos) {
+        return outcome == Outcome.TIMED_OUT
+                ? loads.replace(key, other, mine)
+                : outcome == Outcome.FAILED && System.nanoTime() - deadlineNanos >= 0;
     }
 
     private static CompletableFuture<Outcome> outcomeOf(Load load, long waitMillis) {

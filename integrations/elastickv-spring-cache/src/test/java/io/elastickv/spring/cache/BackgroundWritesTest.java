@@ -18,27 +18,28 @@ import org.junit.jupiter.api.Timeout;
 class BackgroundWritesTest {
     private record Call(String text, CompletableFuture<Boolean> result) {}
 
+    private static final long MAX_BYTES = 32 << 20;
+
+    private final QueueBudget budget = new QueueBudget(MAX_BYTES);
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
     private final CacheCounters counters = new CacheCounters();
-    private final BackgroundWrites writes = new BackgroundWrites(
-            "c",
-            new BackgroundWrites.Target() {
-                @Override
-                public CompletableFuture<?> putAsync(String key, Bytes value) {
-                    return record("put " + key + "=" + value.length());
-                }
+    private final BackgroundWrites.Target target = new BackgroundWrites.Target() {
+        @Override
+        public CompletableFuture<?> putAsync(String key, Bytes value) {
+            return record("put " + key + "=" + value.length());
+        }
 
-                @Override
-                public CompletableFuture<?> removeAsync(String key) {
-                    return record("remove " + key);
-                }
+        @Override
+        public CompletableFuture<?> removeAsync(String key) {
+            return record("remove " + key);
+        }
 
-                @Override
-                public CompletableFuture<?> clearAsync() {
-                    return record("clear");
-                }
-            },
-            counters);
+        @Override
+        public CompletableFuture<?> clearAsync() {
+            return record("clear");
+        }
+    };
+    private final BackgroundWrites writes = new BackgroundWrites("c", target, counters, budget);
 
     private CompletableFuture<?> record(String text) {
         var call = new Call(text, new CompletableFuture<>());
@@ -104,8 +105,35 @@ class BackgroundWritesTest {
     }
 
     @Test
+    void aPutThatHasWaitedThroughAnOutageDoesNotRestoreItsValue() throws Exception {
+        writes.write("k", null);
+        writes.write("k", value(1));
+        onlyCall("remove k").completeExceptionally(new UnavailableException("There is no majority."));
+        assertThat(writes.pending("k").value()).isNull();
+
+        onlyCall("remove k").complete(true);
+        onlyCall("remove k").complete(true);
+        writes.write("k", value(2));
+        onlyCall("put k=2").complete(true);
+    }
+
+    @Test
+    void theCachesOfAManagerShareOneBudget() throws Exception {
+        var other = new BackgroundWrites("other", target, counters, budget);
+        Bytes large = value((int) (MAX_BYTES / 3));
+        writes.write("a", large);
+        var first = onlyCall("put a=" + large.length());
+        other.write("b", large);
+        onlyCall("remove b").complete(true);
+
+        first.complete(true);
+        other.write("c", large);
+        onlyCall("put c=" + large.length()).complete(true);
+    }
+
+    @Test
     void aFullQueueDropsValuesAndThenBecomesOneClear() throws Exception {
-        Bytes large = value((int) (BackgroundWrites.MAX_BYTES / 3));
+        Bytes large = value((int) (MAX_BYTES / 3));
         writes.write("first", large);
         writes.write("second", large);
         assertThat(writes.pending("first").value()).isNotNull();
@@ -113,7 +141,7 @@ class BackgroundWritesTest {
 
         String padding = "x".repeat(10_000);
         for (int i = 0; writes.pending("other") == null; i++) {
-            assertThat((long) i * padding.length()).isLessThan(BackgroundWrites.MAX_BYTES);
+            assertThat((long) i * padding.length()).isLessThan(MAX_BYTES);
             writes.write(i + padding, null);
         }
 

@@ -20,6 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -151,6 +156,25 @@ class CacheCallersIT {
 
         assertThat(second.join()).isEqualTo("second");
         assertThatThrownBy(first::join).isInstanceOf(CompletionException.class);
+    }
+
+    @Test
+    void waitersDoNotQueueForeverBehindLoadsThatFail() {
+        Cache cache = cache(PATIENT.withMaxLoadWait(Duration.ofMillis(500)));
+        var running = new AtomicInteger();
+        var overlapped = new AtomicBoolean();
+        Supplier<CompletableFuture<String>> failing = () -> {
+            overlapped.compareAndSet(false, running.incrementAndGet() > 1);
+            return new CompletableFuture<String>()
+                    .orTimeout(100, TimeUnit.MILLISECONDS)
+                    .whenComplete((value, failure) -> running.decrementAndGet());
+        };
+
+        var calls =
+                Stream.generate(() -> cache.retrieve("k", failing)).limit(50).toList();
+
+        calls.forEach(call -> assertThatThrownBy(call::join).hasCauseInstanceOf(TimeoutException.class));
+        assertThat(overlapped).isTrue();
     }
 
     @Test

@@ -125,8 +125,10 @@ class CacheLimitsIT {
     }
 
     @Test
-    void aCacheWithDefaultSettingsLeavesRoomForOtherData() throws Exception {
+    void aCacheWithDefaultSettingsLeavesRoomForOtherDataAndSmallCaches() throws Exception {
         Cache cache = cache(DEFAULTS);
+        Cache small = managers.get(0).getCache("small");
+        small.put("k", "v");
         var sessions = node.map("sessions", Codecs.utf8(), Codecs.bytes());
         for (int key = 0; key < 150; key++) {
             cache.put(key, LARGE);
@@ -134,6 +136,7 @@ class CacheLimitsIT {
         }
         node.coordination().mutex("job").acquire().close();
         assertThat(stored().size()).isBetween(1L, 100L);
+        assertThat(small.get("k", String.class)).isEqualTo("v");
     }
 
     @Test

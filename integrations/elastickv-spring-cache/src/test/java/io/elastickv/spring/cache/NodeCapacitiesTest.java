@@ -29,6 +29,21 @@ class NodeCapacitiesTest {
     }
 
     @Test
+    void spaceThatTheProcessHasReturnedIsNotCountedTwice() {
+        assertThat(offHeapCapacity(100, 950)).isEqualTo(150);
+        assertThat(offHeapCapacity(20, 870)).isEqualTo(150);
+    }
+
+    @Test
+    void aSilentNodeIsRememberedForAWhile() {
+        offHeapCapacity(400, 800);
+        for (int i = 0; i < 3; i++) {
+            assertThat(capacities.estimate(List.of())).containsExactly(new NodeCapacities.Usage(400, 600));
+        }
+        assertThat(capacities.estimate(List.of())).isEmpty();
+    }
+
+    @Test
     void aLargeApplicationLeavesRoomForSmallCaches() {
         assertThat(offHeapCapacity(10, 1020)).isEqualTo(50);
     }

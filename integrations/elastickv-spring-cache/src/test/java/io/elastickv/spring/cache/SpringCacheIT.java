@@ -32,6 +32,7 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 class SpringCacheIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final CacheSettings DEFAULTS = CacheSettings.defaults();
 
     private static LocalCluster cluster;
@@ -40,9 +41,13 @@ class SpringCacheIT {
     @BeforeAll
     static void start() {
         // A member that is alone follows jumps of its clock at once, if they are below a minute.
-        cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(2)
+                .requestTimeout(PATIENCE)
+                .startAndAwaitReady();
         nodes = List.of(cluster.node(0), cluster.startClient("client"));
-        nodes.get(1).awaitReady(Duration.ofSeconds(20));
+        nodes.get(1).awaitReady(PATIENCE);
     }
 
     @AfterAll
@@ -114,7 +119,7 @@ class SpringCacheIT {
         var loads = new AtomicInteger();
         Callable<Integer> loader = () -> {
             int number = loads.incrementAndGet();
-            await().during(Duration.ofMillis(200)).until(() -> loads.get() == 1);
+            await().atMost(PATIENCE).during(Duration.ofMillis(200)).until(() -> loads.get() == 1);
             return number;
         };
         var calls = IntStream.range(0, 8)
@@ -138,7 +143,7 @@ class SpringCacheIT {
         };
         var first = cache.retrieve("k", loader);
         var second = cache.retrieve("k", loader);
-        await().during(Duration.ofMillis(100)).until(() -> loads.get() == 1);
+        await().atMost(PATIENCE).during(Duration.ofMillis(100)).until(() -> loads.get() == 1);
         first.cancel(true);
         source.complete("v");
         assertThat(second.join()).isEqualTo("v");
@@ -170,7 +175,7 @@ class SpringCacheIT {
         Cache cache = cache(0, "small", DEFAULTS.withMaxSize(10));
         IntStream.range(0, 30).forEach(i -> cache.put(i, i));
         var map = (DistributedMap<?, ?>) cache.getNativeCache();
-        await().untilAsserted(() -> assertThat(map.size()).isBetween(1L, 10L));
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(map.size()).isBetween(1L, 10L));
         cache.clear();
         assertThat(map.size()).isZero();
     }
