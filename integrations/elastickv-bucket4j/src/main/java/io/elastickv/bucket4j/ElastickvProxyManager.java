@@ -3,16 +3,11 @@ package io.elastickv.bucket4j;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
-import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
-import io.elastickv.api.OverloadedException;
-import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.VersionedValue;
-import io.elastickv.api.WriteResult;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
 import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AbstractCompareAndSwapBasedProxyManager;
@@ -26,8 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A Bucket4j proxy manager that stores each bucket as an entry of a {@link DistributedMap} and updates the entry in a
@@ -55,11 +48,9 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
 
     private ElastickvProxyManager(Builder<K> builder) {
         super(builder.getClientSideConfig());
-        this.store = builder.store;
-        this.buckets = builder.getRequestTimeoutNanos()
-                .map(Duration::ofNanos)
-                .map(builder.buckets::withTimeout)
-                .orElse(builder.buckets);
+        Optional<Duration> timeout = builder.getRequestTimeoutNanos().map(Duration::ofNanos);
+        this.store = timeout.map(builder.store::withTimeout).orElse(builder.store);
+        this.buckets = timeout.map(builder.buckets::withTimeout).orElse(builder.buckets);
         this.expiration = builder.getExpirationAfterWrite().orElseGet(ExpirationAfterWriteStrategy::none);
     }
 
@@ -105,25 +96,13 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
     @Override
     public <T> CommandResult<T> execute(K key, Request<T> request) {
         Bytes at = buckets.storeKey(key);
-        try {
-            return within(getClientSideConfig().getRequestTimeoutNanos())
-                    .transact(List.of(at), tx -> apply(tx, at, request));
-        } catch (OverloadedException e) {
-            // A full node can reject a transaction but accept a compare-and-swap that does not enlarge the value.
-            return super.execute(key, request);
-        }
+        return store.transact(List.of(at), tx -> apply(tx, at, request));
     }
 
     @Override
     public <T> CompletableFuture<CommandResult<T>> executeAsync(K key, Request<T> request) {
         Bytes at = buckets.storeKey(key);
-        return within(getClientSideConfig().getRequestTimeoutNanos())
-                .async()
-                .transact(List.of(at), tx -> apply(tx, at, request))
-                .exceptionallyCompose(
-                        e -> (e instanceof CompletionException ? e.getCause() : e) instanceof OverloadedException
-                                ? super.executeAsync(key, request)
-                                : CompletableFuture.failedFuture(e));
+        return store.async().transact(List.of(at), tx -> apply(tx, at, request));
     }
 
     private <T> CommandResult<T> apply(Transaction tx, Bytes at, Request<T> request) {
@@ -138,43 +117,16 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
         return result;
     }
 
+    /** Bucket4j calls this method only from {@link #execute}, which this class replaces. */
     @Override
     protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
-        Bytes at = buckets.storeKey(key);
-        return new CompareAndSwapOperation() {
-            @Override
-            public Optional<byte[]> getStateData(Optional<Long> timeoutNanos) {
-                return data(within(timeoutNanos).get(at));
-            }
-
-            @Override
-            public boolean compareAndSwap(
-                    byte @Nullable [] seen, byte[] next, RemoteBucketState state, Optional<Long> timeoutNanos) {
-                return within(timeoutNanos)
-                        .put(at, Bytes.copyOf(next), swap(seen, state))
-                        .applied();
-            }
-        };
+        throw new UnsupportedOperationException("Buckets are updated in transactions.");
     }
 
+    /** Bucket4j calls this method only from {@link #executeAsync}, which this class replaces. */
     @Override
     protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
-        Bytes at = buckets.storeKey(key);
-        return new AsyncCompareAndSwapOperation() {
-            @Override
-            public CompletableFuture<Optional<byte[]>> getStateData(Optional<Long> timeoutNanos) {
-                return within(timeoutNanos).async().get(at).thenApply(ElastickvProxyManager::data);
-            }
-
-            @Override
-            public CompletableFuture<Boolean> compareAndSwap(
-                    byte @Nullable [] seen, byte[] next, RemoteBucketState state, Optional<Long> timeoutNanos) {
-                return within(timeoutNanos)
-                        .async()
-                        .put(at, Bytes.copyOf(next), swap(seen, state))
-                        .thenApply(WriteResult::applied);
-            }
-        };
+        throw new UnsupportedOperationException("Buckets are updated in transactions.");
     }
 
     @Override
@@ -195,20 +147,6 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
     @Override
     public boolean isExpireAfterWriteSupported() {
         return true;
-    }
-
-    private KeyValueStore within(Optional<Long> timeoutNanos) {
-        return timeoutNanos.map(Duration::ofNanos).map(store::withTimeout).orElse(store);
-    }
-
-    private static Optional<byte[]> data(Optional<VersionedValue> found) {
-        return found.map(stored -> stored.value().toByteArray());
-    }
-
-    private PutOptions swap(byte @Nullable [] seen, RemoteBucketState state) {
-        return PutOptions.defaults()
-                .when(seen == null ? Condition.absent() : Condition.valueIs(Bytes.copyOf(seen)))
-                .expiry(expiry(state));
     }
 
     private Expiry expiry(RemoteBucketState state) {

@@ -1,9 +1,11 @@
 package io.elastickv.bucket4j;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NotAppliedException;
 import io.elastickv.embedded.LocalCluster;
 import io.github.bucket4j.BucketConfiguration;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
@@ -12,6 +14,7 @@ import io.github.bucket4j.distributed.serialization.SerializationHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -29,9 +32,13 @@ class Bucket4jIT {
     @BeforeAll
     static void start() {
         // A member that is alone follows jumps of its clock at once, if they are below a minute.
-        cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(2)
+                .requestTimeout(Duration.ofSeconds(60))
+                .startAndAwaitReady();
         nodes = List.of(cluster.node(0), cluster.startClient("client"));
-        nodes.get(1).awaitReady(Duration.ofSeconds(20));
+        nodes.get(1).awaitReady(Duration.ofSeconds(60));
     }
 
     @AfterAll
@@ -41,6 +48,45 @@ class Bucket4jIT {
 
     private static ElastickvProxyManager.Builder<String> on(int node) {
         return ElastickvProxyManager.builder(nodes.get(node), "buckets", Codecs.utf8());
+    }
+
+    /** Returns a strategy that never expires a bucket, and runs an action whenever a bucket is about to be written. */
+    private static ExpirationAfterWriteStrategy onEachWrite(Runnable action) {
+        return new ExpirationAfterWriteStrategy() {
+            @Override
+            public long calculateTimeToLiveMillis(RemoteBucketState state, long nowNanos) {
+                action.run();
+                return -1;
+            }
+
+            @Override
+            public SerializationHandle<ExpirationAfterWriteStrategy> getSerializationHandle() {
+                throw new UnsupportedOperationException("The strategy is never serialized.");
+            }
+        };
+    }
+
+    @Test
+    void aCallThatWaitsBehindOthersTimesOutAndConsumesNothing() throws Exception {
+        var writing = new CompletableFuture<Void>();
+        var release = new CompletableFuture<Void>();
+        var slow = on(0).expirationAfterWrite(onEachWrite(() -> {
+                    writing.complete(null);
+                    release.join();
+                }))
+                .build()
+                .getProxy("slow", () -> TWENTY);
+        var first = CompletableFuture.supplyAsync(() -> slow.tryConsume(1), task -> new Thread(task).start());
+        try {
+            writing.get(60, TimeUnit.SECONDS);
+            var impatient = on(0).requestTimeout(Duration.ofMillis(100)).build();
+            assertThatThrownBy(() -> impatient.getProxy("slow", () -> TWENTY).tryConsume(1))
+                    .isInstanceOf(NotAppliedException.class);
+        } finally {
+            release.complete(null);
+        }
+        assertThat(first.join()).isTrue();
+        assertThat(slow.getAvailableTokens()).isEqualTo(19);
     }
 
     @Test
@@ -63,18 +109,7 @@ class Bucket4jIT {
                 .addLimit(limit -> limit.capacity(1_000).refillIntervally(1, Duration.ofDays(1)))
                 .build();
         var bucket = on(1).requestTimeout(Duration.ofSeconds(60))
-                .expirationAfterWrite(new ExpirationAfterWriteStrategy() {
-                    @Override
-                    public long calculateTimeToLiveMillis(RemoteBucketState state, long nowNanos) {
-                        attempts.incrementAndGet();
-                        return -1;
-                    }
-
-                    @Override
-                    public SerializationHandle<ExpirationAfterWriteStrategy> getSerializationHandle() {
-                        throw new UnsupportedOperationException("The strategy is never serialized.");
-                    }
-                })
+                .expirationAfterWrite(onEachWrite(attempts::incrementAndGet))
                 .build()
                 .asAsync()
                 .getProxy("busy", () -> CompletableFuture.completedFuture(large));
