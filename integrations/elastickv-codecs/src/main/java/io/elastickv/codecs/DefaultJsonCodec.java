@@ -32,6 +32,9 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /** Null until Jackson 3 is needed, because loading Jackson 3 takes time and memory. */
     private volatile @Nullable JsonCodec<T> jackson3;
 
+    /** Saves the cost of being refused by Jackson 2 for every key. */
+    private volatile boolean keysHaveJackson3Annotations;
+
     private DefaultJsonCodec(Type type, boolean legacyKeys) {
         this.type = type;
         this.legacyKeys = legacyKeys;
@@ -59,7 +62,34 @@ final class DefaultJsonCodec<T> implements Codec<T> {
 
     @Override
     public Bytes encode(T value) {
-        return withMatchingVersion(codec -> codec.encode(value));
+        try {
+            return withMatchingVersion(codec -> codec.encode(value));
+        } catch (IllegalArgumentException e) {
+            if (jackson2 == null || (jackson3 == null && WrongJacksonException.in(e) == null)) {
+                throw e;
+            }
+            return legacyValue(value, e);
+        }
+    }
+
+    /**
+     * Encodes a value whose Jackson 3 annotations cannot be applied as the previous release did. Throws the original
+     * failure if one of these annotations may be a mask, or if the value would not be read back.
+     */
+    private Bytes legacyValue(T value, IllegalArgumentException failure) {
+        Bytes json;
+        try {
+            json = new JsonCodec<T>(Jackson2Adapter.refusingOnlyMasks(), type).encode(value);
+        } catch (IllegalArgumentException e) {
+            throw failure;
+        }
+        if (!Arrays.equals(legacy.write(decode(json)), legacy.write(legacy.decode(json)))) {
+            throw failure;
+        }
+        WrongJacksonException wrong = WrongJacksonException.in(failure);
+        warnOnce("Values are stored without their Jackson 3 annotations. "
+                + (wrong != null ? wrong : failure).getMessage());
+        return json;
     }
 
     @Override
@@ -67,36 +97,45 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         if (!legacyKeys) {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
-        try {
-            return withMatchingVersion(codec -> isJackson2(codec) ? codec.encodeKey(key) : legacyKey(codec, key));
-        } catch (IllegalArgumentException e) {
-            WrongJacksonException wrong = WrongJacksonException.in(e);
-            if (wrong == null || wrong.mayMask() || jackson2 == null) {
-                throw e;
-            }
-            warnOnce(String.valueOf(wrong.getMessage()));
-            return legacy.encodeKey(key);
+        if (jackson2 == null) {
+            // The annotated codec refuses a class for Jackson 2, whose stored bytes Jackson 3 cannot reproduce.
+            return legacyKey(key, requireNonNull(jackson3).write(key));
         }
+        if (!keysHaveJackson3Annotations) {
+            try {
+                return jackson2.encodeKey(key);
+            } catch (IllegalArgumentException e) {
+                WrongJacksonException wrong = WrongJacksonException.in(e);
+                if (wrong == null) {
+                    throw e;
+                }
+                if (!wrong.isAboutAnnotations()) {
+                    return withMatchingVersion(codec -> codec.encodeKey(key));
+                }
+                keysHaveJackson3Annotations = true;
+            }
+        }
+        return legacyKey(key, null);
     }
 
-    private Bytes legacyKey(JsonCodec<T> annotated, T key) {
-        byte[] json = annotated.write(key);
+    /**
+     * Encodes a key without the annotations of Jackson 3. Not even a mask applies: stored entries would no longer be
+     * found, and different keys would get the same bytes.
+     *
+     * @param annotated the JSON with the annotations, if known; equal JSON needs no warning
+     */
+    private Bytes legacyKey(T key, byte @Nullable [] annotated) {
         Bytes stored;
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
             // The key cannot be stored without its annotations, so the previous release has not stored it.
-            return annotated.encodeKey(key);
+            return withMatchingVersion(codec -> codec.encodeKey(key));
         }
-        if (!Arrays.equals(json, stored.toByteArray())) {
-            if (!Arrays.equals(legacy.write(annotated.readBack(json)), stored.toByteArray())) {
-                throw new IllegalArgumentException("Cannot use this " + typeName() + " as a key: a Jackson 3 annotation"
-                        + " masks or changes its contents, but the keys of Codecs.json are stored without such"
-                        + " annotations. Use Codecs.jsonKey for a new map. To reach existing entries, use"
-                        + " JsonCodecs.of(JsonCodecs.mapperBuilder().build(), type).");
-            }
-            warnOnce("The Jackson 3 annotations are not applied to keys, so that existing entries are still found."
-                    + " For a new map, use Codecs.jsonKey, which applies the annotations.");
+        if (!Arrays.equals(annotated, stored.toByteArray())) {
+            warnOnce(
+                    "The Jackson 3 annotations are not applied to keys, so that existing entries are still found."
+                            + " A masked field of a key is stored in clear. To avoid that, use a hash of the field as the key.");
         }
         return stored;
     }

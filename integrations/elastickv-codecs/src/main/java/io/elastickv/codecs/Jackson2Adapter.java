@@ -29,11 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Adapts a mapper of Jackson 2. */
 final class Jackson2Adapter implements JacksonAdapter {
     /** The default settings. The mapper refuses classes that were written for Jackson 3. */
-    static final JsonClasses DEFAULT = new JsonClasses(
-            new Jackson2Adapter(JsonCodecs.mapperBuilder()
-                    .annotationIntrospector(new VersionCheck())
-                    .build()),
-            true);
+    static final JsonClasses DEFAULT = checking(false);
 
     /** The settings of the previous release, which ignored the annotations of Jackson 3. */
     static final JsonClasses LEGACY =
@@ -43,6 +39,24 @@ final class Jackson2Adapter implements JacksonAdapter {
 
     Jackson2Adapter(ObjectMapper mapper) {
         this.mapper = mapper;
+    }
+
+    /** Returns the settings of the previous release, except that a class that Jackson 3 may mask is refused. */
+    static JsonClasses refusingOnlyMasks() {
+        return RefusingOnlyMasks.INSTANCE;
+    }
+
+    /** Creates the mapper on first use, because few applications need it. */
+    private static final class RefusingOnlyMasks {
+        static final JsonClasses INSTANCE = checking(true);
+    }
+
+    private static JsonClasses checking(boolean onlyMasks) {
+        return new JsonClasses(
+                new Jackson2Adapter(JsonCodecs.mapperBuilder()
+                        .annotationIntrospector(new VersionCheck(onlyMasks))
+                        .build()),
+                true);
     }
 
     @Override
@@ -142,6 +156,12 @@ final class Jackson2Adapter implements JacksonAdapter {
     private static final class VersionCheck extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
 
+        private final boolean onlyMasks;
+
+        VersionCheck(boolean onlyMasks) {
+            this.onlyMasks = onlyMasks;
+        }
+
         @Override
         public Object findSerializer(Annotated element) {
             return super.findSerializer(checked(element));
@@ -162,8 +182,10 @@ final class Jackson2Adapter implements JacksonAdapter {
             return super.findKeyDeserializer(checked(element));
         }
 
-        private static Annotated checked(Annotated element) {
-            if (element instanceof AnnotatedClass) {
+        private Annotated checked(Annotated element) {
+            if (element instanceof AnnotatedClass && onlyMasks) {
+                JacksonVersion.TWO.requireSupportForMasks(element.getRawType());
+            } else if (element instanceof AnnotatedClass) {
                 JacksonVersion.TWO.requireSupport(element.getRawType());
             }
             return element;

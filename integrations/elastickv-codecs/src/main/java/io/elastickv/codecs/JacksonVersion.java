@@ -72,10 +72,20 @@ enum JacksonVersion {
 
     /** Throws {@link WrongJacksonException} if this version would not treat the class as its author intended. */
     void requireSupport(Class<?> type) {
-        if (type.getName().startsWith(other().root + "databind.")
-                || !ignoredIn(type).isEmpty()) {
+        if (belongsToOther(type) || !ignoredIn(type).isEmpty()) {
             throw new WrongJacksonException(this, type);
         }
+    }
+
+    /** Like {@link #requireSupport}, but tolerates the annotations that cannot mask a value. */
+    void requireSupportForMasks(Class<?> type) {
+        if (belongsToOther(type) || ignoredIn(type).contains(SERIALIZE)) {
+            throw new WrongJacksonException(this, type);
+        }
+    }
+
+    private boolean belongsToOther(Class<?> type) {
+        return type.getName().startsWith(other().root + "databind.");
     }
 
     @Override

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 final class WrongJacksonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final boolean mayMask;
+    private final boolean aboutAnnotations;
 
     WrongJacksonException(JacksonVersion used, Class<?> type) {
         super(describe(used, type));
-        this.mayMask = used.ignoredIn(type).contains(JacksonVersion.SERIALIZE);
+        this.aboutAnnotations = !used.ignoredIn(type).isEmpty();
     }
 
-    /** Returns whether ignoring the annotations could store a masked value in clear. */
-    boolean mayMask() {
-        return mayMask;
+    /** Returns true if the class has annotations of the other version, and false if it is part of that version. */
+    boolean isAboutAnnotations() {
+        return aboutAnnotations;
     }
 
     /** Returns the exception of this class in a chain of causes, or null if there is none. */

@@ -33,6 +33,7 @@ import java.time.Year;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Currency;
 import java.util.Date;
@@ -52,10 +53,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
 import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonNaming;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
@@ -104,6 +109,21 @@ class Jackson3Test {
     record Both(String firstName) {}
 
     record Mixed(Old old, Payment payment) {}
+
+    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    record Snake(String firstName) {}
+
+    record Names(Old old, Snake snake) {}
+
+    /** Parses the input of a web form, which differs from what Jackson writes. */
+    public static class CompactDate extends ValueDeserializer<LocalDate> {
+        @Override
+        public LocalDate deserialize(JsonParser in, DeserializationContext context) {
+            return LocalDate.parse(in.getString(), DateTimeFormatter.BASIC_ISO_DATE);
+        }
+    }
+
+    record Form(@JsonDeserialize(using = CompactDate.class) LocalDate day) {}
 
     record Plain(String firstName) {}
 
@@ -271,14 +291,27 @@ class Jackson3Test {
     }
 
     @Test
-    void aMaskedKeyIsNeverStoredInClear() {
-        var payment = new Payment("Ann", "secret");
-        assertThatThrownBy(() -> Codecs.json(Payment.class).encodeKey(payment)).hasMessageContaining("jsonKey");
-        assertThat(Codecs.jsonKey(Payment.class).encodeKey(payment).toUtf8()).contains("first_name", "****");
+    void aMaskedKeyKeepsItsBytes() {
+        assertThat(Codecs.json(Payment.class).encodeKey(new Payment("Ann", "1")))
+                .isEqualTo(json("{'cardNumber':'1','firstName':'Ann'}"));
+        assertThat(Codecs.jsonKey(OrderId.class).encodeKey(new OrderId("Ann", 7)))
+                .isEqualTo(json("{}{'first_name':'Ann','order_number':'7'}"));
     }
 
     @Test
-    void aValueThatNeedsBothVersionsIsRejected() {
+    void annotationsThatCannotApplyAndCannotMaskDoNotPreventAWrite() {
+        var names = new Names(new Old("Bob"), new Snake("Ann"));
+        Bytes stored = Codecs.json(Names.class).encode(names);
+        assertThat(stored).isEqualTo(json("{'old':{'first_name':'Bob'},'snake':{'firstName':'Ann'}}"));
+        assertThat(Codecs.json(Names.class).decode(stored)).isEqualTo(names);
+
+        var form = new Form(LocalDate.of(2026, 1, 2));
+        assertThat(Codecs.json(Form.class).encode(form)).isEqualTo(json("{'day':'2026-01-02'}"));
+        assertThat(Codecs.json(Form.class).decode(json("{'day':'2026-01-02'}"))).isEqualTo(form);
+    }
+
+    @Test
+    void aMaskedValueThatNeedsBothVersionsIsRejected() {
         assertThatThrownBy(
                         () -> Codecs.json(Mixed.class).encode(new Mixed(new Old("Bob"), new Payment("Ann", "secret"))))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -316,6 +349,8 @@ class Jackson3Test {
             var probe = probe(loader);
             assertThat(probe.apply("Plain")).isEqualTo("{'firstName':'Ann'} {'firstName':'Ann'}");
             assertThat(probe.apply("Both")).isEqualTo("{'first_name':'Ann'} {'first_name':'Ann'}");
+            assertThat(probe.apply("Snake")).isEqualTo("{'firstName':'Ann'} {'firstName':'Ann'}");
+            assertThat(probe.apply("OrderId as a key")).isEqualTo("{'firstName':'Ann','orderNumber':7}");
             assertThatThrownBy(() -> probe.apply("OrderId")).hasMessageContaining("Add Jackson 3");
             assertThatThrownBy(() -> probe.apply("Card")).hasMessageContaining("Add Jackson 3");
         }
@@ -339,6 +374,12 @@ class Jackson3Test {
                 case "Plain" -> encode(Plain.class, new Plain("Ann"));
                 case "Both" -> encode(Both.class, new Both("Ann"));
                 case "Old" -> encode(Old.class, new Old("Ann"));
+                case "Snake" -> encode(Snake.class, new Snake("Ann"));
+                case "OrderId as a key" ->
+                    Codecs.json(OrderId.class)
+                            .encodeKey(new OrderId("Ann", 7))
+                            .toUtf8()
+                            .replace('"', '\'');
                 case "Card" -> encode(Card.class, new Card("secret"));
                 default -> encode(OrderId.class, new OrderId("Ann", 7));
             };
