@@ -170,6 +170,10 @@ public final class ElastickvSession implements Session {
                 && !accessed.isBefore(base.accessed());
     }
 
+    synchronized Instant latestAccessWithoutRewrite() {
+        return latestAccessWithoutRewrite;
+    }
+
     synchronized boolean accessNeedsRewrite() {
         return accessed.isAfter(latestAccessWithoutRewrite);
     }
@@ -212,6 +216,22 @@ public final class ElastickvSession implements Session {
                 Objects.requireNonNullElse(changedMaxInactive, stored.maxInactive()),
                 attributes,
                 stored.indexes());
+    }
+
+    /**
+     * Returns the state of a separate session, for a request whose ID change lost to a concurrent ID change.
+     *
+     * <p>Nothing is copied from the winner, because that would reveal a login to someone who knows only the old ID
+     * (session fixation). An attribute that only the winner has changed or removed is left out, because its old value
+     * could undo a logout.
+     */
+    synchronized SessionState fork(SessionState own, SessionState winner) {
+        Map<String, Bytes> attributes = new HashMap<>(own.attributes());
+        attributes
+                .entrySet()
+                .removeIf(attribute -> !changed.contains(attribute.getKey())
+                        && !attribute.getValue().equals(winner.attributes().get(attribute.getKey())));
+        return new SessionState(own.created(), own.accessed(), own.maxInactive(), attributes, own.indexes());
     }
 
     synchronized void saved(SessionState own) {

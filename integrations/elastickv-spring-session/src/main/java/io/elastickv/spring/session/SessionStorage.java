@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes stored sessions. Three maps hold the sessions, their index entries, and short-lived records of ID
@@ -103,13 +104,14 @@ final class SessionStorage {
         Instant accessed = own.accessed();
         Optional<SessionState> value;
         try {
-            value = store.transact(tx -> rewriteAccess(tx, id, accessed));
+            // The declared key makes concurrent requests share a commit. This matters for sessions that never expire,
+            // because every access rewrites such a session.
+            value = store.transact(List.of(sessions.storeKey(key(id))), tx -> rewriteAccess(tx, id, accessed));
         } catch (OverloadedException e) {
-            if (!overwrite(
-                    id, stored -> accessed.isAfter(stored.accessed()) ? stored.withAccessed(accessed) : stored)) {
-                throw e;
-            }
-            value = Optional.of(own);
+            // A full node refuses the rewrite, which is no reason to fail a request that only reads. The access remains
+            // unsaved, so that the next save tries again.
+            postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
+            return;
         }
         // A concurrent request may have rewritten the value with a slightly earlier time.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
@@ -160,19 +162,22 @@ final class SessionStorage {
         String id = session.getId();
         String storedId = session.storedId().orElse(null);
         SessionState before = storedId == null ? null : take(tx, storedId).orElse(null);
-        if (storedId != null) {
-            boolean idChanged = !id.equals(storedId);
-            if (before == null && !(idChanged && livesOnUnderAnotherId(tx, storedId))) {
-                return false;
-            }
-            if (before != null && idChanged) {
+        SessionState next;
+        if (storedId == null) {
+            next = own;
+        } else if (before != null) {
+            next = session.merge(own, before);
+            if (!id.equals(storedId)) {
                 tx.put(idChanges, successorKey(storedId), id);
                 tx.put(idChanges, predecessorKey(id), storedId);
             }
+        } else {
+            SessionState successor = id.equals(storedId) ? null : findSuccessor(tx, storedId);
+            if (successor == null) {
+                return false;
+            }
+            next = session.fork(own, successor);
         }
-        // The second of two concurrent ID changes stores only the request's own copy. Merging it with the first
-        // request's session would reveal that login to someone who knows only the old ID (session fixation).
-        SessionState next = before == null ? own : session.merge(own, before);
         if (before == null || !before.attributes().equals(next.attributes())) {
             next = next.withIndexes(indexer.resolve(id, next));
         }
@@ -180,19 +185,20 @@ final class SessionStorage {
         return true;
     }
 
-    /** Returns whether the session with the given ID has received a new ID, and has not ended since. */
-    private boolean livesOnUnderAnotherId(Transaction tx, String formerId) {
+    /** Returns the session that had the given ID, or null unless that session got a new ID and has not ended since. */
+    private @Nullable SessionState findSuccessor(Transaction tx, String formerId) {
         String id = formerId;
         for (int step = 0; step < MAX_FOLLOWED_ID_CHANGES; step++) {
             id = tx.get(idChanges, successorKey(id)).orElse(null);
             if (id == null) {
-                return false;
+                return null;
             }
-            if (tx.get(sessions, key(id)).isPresent()) {
-                return true;
+            Optional<SessionState> found = tx.get(sessions, key(id));
+            if (found.isPresent()) {
+                return found.get();
             }
         }
-        return false;
+        return null;
     }
 
     private void put(Transaction tx, String id, SessionState state) {
@@ -203,7 +209,7 @@ final class SessionStorage {
 
     /**
      * Tries to change a session without a transaction, after the transaction was rejected because a node's memory is
-     * full. Such a node still accepts a compare-and-set that does not enlarge a value, such as the removal of an
+     * full. Such a node still accepts a compare-and-set that makes a value smaller, such as the removal of an
      * attribute. Returns false if the change could not be saved.
      */
     private boolean overwrite(String id, UnaryOperator<SessionState> change) {

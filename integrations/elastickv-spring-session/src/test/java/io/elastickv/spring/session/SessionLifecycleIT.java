@@ -108,6 +108,34 @@ class SessionLifecycleIT {
     }
 
     @Test
+    void aSlowIdChangeDoesNotUndoALogoutThatKeepsTheSession() {
+        var logout = saved(PRINCIPAL_NAME_INDEX_NAME, "ann");
+        logout.setAttribute("role", "admin");
+        logout.setAttribute("cart", "tea");
+        a.save(logout);
+        var slow = b.findById(logout.getId());
+        logout.removeAttribute(PRINCIPAL_NAME_INDEX_NAME);
+        logout.setAttribute("role", "guest");
+        logout.changeSessionId();
+        a.save(logout);
+        String id = slow.changeSessionId();
+        b.save(slow);
+
+        assertThat(a.findById(id).getAttributeNames()).containsOnly("cart");
+        assertThat(a.findByPrincipalName("ann")).isEmpty();
+    }
+
+    @Test
+    void aSlowLoginDoesNotUndoAnExpiry() {
+        var first = saved("cart", "tea");
+        var second = b.findById(first.getId());
+        String one = logIn(a, first, "ann");
+        client.map(map, Codecs.utf8(), Codecs.bytes()).expire("{" + one + "}", Expiry.after(Duration.ofMillis(1)));
+        await().atMost(TIMEOUT).until(() -> a.findById(one) == null);
+        assertThat(a.findById(logIn(b, second, "ann"))).isNull();
+    }
+
+    @Test
     void aRequestRenewsAnIdleSessionBeforeTheRequestEnds() {
         var session = saved(PRINCIPAL_NAME_INDEX_NAME, "ann");
         Instant late = session.getCreationTime().plus(Duration.ofMinutes(29));

@@ -24,6 +24,15 @@ class SpringSessionOnFullNodeIT {
             var concurrent = sessions.findById(session.getId());
             Ballast.fill(cluster);
 
+            // The first access only postpones the expiry, and the second access would rewrite the session.
+            for (int seconds : new int[] {5, 120}) {
+                var reader = sessions.findById(session.getId());
+                reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));
+                sessions.save(reader);
+                assertThat(sessions.findById(session.getId()).getLastAccessedTime())
+                        .isEqualTo(reader.getCreationTime().plusSeconds(Math.min(seconds, 60)));
+            }
+
             session.removeAttribute("cart");
             session.setLastAccessedTime(session.getLastAccessedTime().plusSeconds(1));
             sessions.save(session);
