@@ -133,9 +133,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {
-            warnOnce(
-                    "The Jackson 3 annotations are not applied to keys, so that existing entries are still found."
-                            + " A masked field of a key is stored in clear. To avoid that, use a hash of the field as the key.");
+            warnOnce("The Jackson 3 annotations are not applied to keys, so that existing entries are still found."
+                    + " A masked field of a key is stored in clear. To avoid that, use a hash of the field.");
         }
         return stored;
     }

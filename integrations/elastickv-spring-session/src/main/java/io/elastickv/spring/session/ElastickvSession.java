@@ -230,7 +230,8 @@ public final class ElastickvSession implements Session {
         attributes
                 .entrySet()
                 .removeIf(attribute -> !changed.contains(attribute.getKey())
-                        && !attribute.getValue().equals(winner.attributes().get(attribute.getKey())));
+                        && !Objects.equals(
+                                attribute.getValue(), winner.attributes().get(attribute.getKey())));
         return new SessionState(own.created(), own.accessed(), own.maxInactive(), attributes, own.indexes());
     }
 
