@@ -127,18 +127,23 @@ final class StatusJson {
         });
     }
 
-    /** Writes the first elements whose names contain the filter, and the number of elements. */
+    /**
+     * Writes the first elements whose names contain the filter, and the number of elements. The filter is compared with
+     * the masked names, because a viewer could otherwise find out a hidden part one character at a time.
+     */
     private static <T> void rows(Json json, List<T> all, Function<T, String> name, String filter, Consumer<T> members) {
-        String wanted = filter.toLowerCase(Locale.ROOT);
+        String wanted = Masking.name(filter).toLowerCase(Locale.ROOT);
         List<T> matching = wanted.isEmpty()
                 ? all
                 : all.stream()
-                        .filter(row -> name.apply(row).toLowerCase(Locale.ROOT).contains(wanted))
+                        .filter(row -> Masking.name(name.apply(row))
+                                .toLowerCase(Locale.ROOT)
+                                .contains(wanted))
                         .toList();
         json.name("total").number(all.size());
         json.name("matching").number(matching.size());
         objects(json, "rows", first(matching, MAX_ROWS), row -> {
-            json.name("name").text(name.apply(row));
+            json.name("name").text(Masking.name(name.apply(row)));
             members.accept(row);
         });
     }
@@ -157,7 +162,10 @@ final class StatusJson {
         return list.subList(0, Math.min(count, list.size()));
     }
 
-    /** Decodes the beginning of a key as UTF-8. A byte that is not valid UTF-8 is written as {@code \xNN}. */
+    /**
+     * Decodes the beginning of a key as UTF-8 and masks the parts that may be secret. A byte that is not valid UTF-8 is
+     * written as {@code \xNN}.
+     */
     static String printable(Bytes key) {
         ByteBuffer in = ByteBuffer.wrap(key.toByteArray(), 0, Math.min(key.length(), MAX_KEY_BYTES));
         CharBuffer out = CharBuffer.allocate(4 * MAX_KEY_BYTES);
@@ -165,6 +173,6 @@ final class StatusJson {
         while (decoder.decode(in, out, true).isError()) {
             out.put("\\x").put(HexFormat.of().toHexDigits(in.get()));
         }
-        return out.flip() + (key.length() > MAX_KEY_BYTES ? "..." : "");
+        return Masking.key(out.flip().toString()) + (key.length() > MAX_KEY_BYTES ? "..." : "");
     }
 }

@@ -35,8 +35,8 @@ import java.util.stream.Stream;
  * <p>The page queries the cluster only when {@link #json} is called, and all viewers share the results. An instance
  * needs no closing, because its threads end a few seconds after the last call. This class is thread-safe.
  *
- * <p>The page shows no values, but it shows the names of maps and locks, and keys that receive much traffic. Restrict
- * access to the page accordingly.
+ * <p>The page shows no values, but it shows the names of maps and locks, and keys that receive much traffic. Parts that
+ * look like session IDs are masked. Other personal data is not, so restrict access to the page.
  */
 public final class StatusPage {
 

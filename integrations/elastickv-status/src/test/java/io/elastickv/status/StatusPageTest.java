@@ -5,21 +5,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.Fence;
+import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
+import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.UnavailableException;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests when the page queries the cluster, and what the page reports if the answers are late, missing or large. */
 final class StatusPageTest {
+
+    private static final String SESSION_ID = "3f2a9c1e-77b0-4d55-9e0a-5c1d2b8f6a34";
 
     private final FakeNode fake = new FakeNode();
     private final AtomicLong clock = new AtomicLong(1_000_000);
@@ -107,6 +115,38 @@ final class StatusPageTest {
 
         assertThat(page.json(0, "")).matches("[ -~&&[^<>]]*");
         assertThat(data("").at("/maps/rows/0/name").asText()).isEqualTo(name);
+    }
+
+    @Test
+    void hotKeysDoNotRevealSessionIds() throws IOException {
+        List<HotKeyInfo> keys = Stream.of("sessions:{" + SESSION_ID + "}", "to:{my_own-ID.42}", "cart:" + SESSION_ID)
+                .map(key -> new HotKeyInfo(1, Bytes.utf8(key), 1, false))
+                .toList();
+        ShardLoadInfo shard = new ShardLoadInfo(0, List.of(), Optional.empty(), 1, 1, 1, 0, 1, 1, 1, keys);
+        fake.answer("loads", () -> new ClusterLoads(Instant.EPOCH, List.of(), List.of(shard)));
+
+        assertThat(data("").findValuesAsText("key"))
+                .containsExactly("sessions:{3f2a9c1e***}", "to:{my_***}", "cart:3f2a9c1e***");
+        assertThat(StatusJson.printable(Bytes.utf8("k".repeat(84) + "{" + SESSION_ID + "}")))
+                .endsWith("k{3f2a9c1e***...");
+        assertThat(StatusJson.printable(Bytes.utf8("{user:42}:product-123456789")))
+                .isEqualTo("{user:42}:product-123456789");
+    }
+
+    @Test
+    void neitherNamesNorTheFilterRevealSessionIds() throws IOException {
+        fake.answer("maps", () -> List.of(new MapInfo("cart-0123456789ABCDEF0123456789ABCDEF", 1, 2, false)));
+        fake.answer(
+                "locks",
+                () -> List.of(
+                        new LockInfo("checkout:" + SESSION_ID, List.of(), 2),
+                        new LockInfo("nightlyReportGenerator", List.of(), 1)));
+
+        assertThat(data("").findValuesAsText("name"))
+                .containsExactly("cart-01234567***", "checkout:3f2a9c1e***", "nightlyReportGenerator");
+        assertThat(data(SESSION_ID).at("/locks/matching").asInt()).isEqualTo(1);
+        assertThat(data(SESSION_ID.substring(0, 10)).at("/locks/matching").asInt())
+                .isZero();
     }
 
     @Test
