@@ -14,6 +14,7 @@ import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -59,23 +60,30 @@ final class Browser implements AutoCloseable {
     /** Starts the browser, which keeps its profile and its log in the given directory. */
     static Browser start(Path executable, Path directory) throws IOException {
         Path log = directory.resolve("browser.log");
-        Browser browser = new Browser(new ProcessBuilder(
-                        executable.toString(),
-                        "--headless",
-                        // The sandbox is not available in most containers. The browser opens only the test's pages.
-                        "--no-sandbox",
-                        "--disable-gpu",
-                        "--hide-scrollbars",
-                        "--disable-dev-shm-usage",
-                        "--disable-background-networking",
-                        "--disable-component-update",
-                        "--disable-extensions",
-                        "--no-first-run",
-                        "--no-proxy-server",
-                        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                        "--remote-debugging-port=0",
-                        "--user-data-dir=" + directory,
-                        "about:blank")
+        List<String> command = new ArrayList<>(List.of(
+                executable.toString(),
+                "--headless",
+                "--disable-gpu",
+                "--hide-scrollbars",
+                "--disable-dev-shm-usage",
+                "--disable-background-networking",
+                "--disable-component-update",
+                "--disable-extensions",
+                "--disable-quic",
+                "--disable-sync",
+                "--disable-background-timer-throttling",
+                "--disable-renderer-backgrounding",
+                "--no-first-run",
+                "--no-proxy-server",
+                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                "--remote-debugging-port=0",
+                "--user-data-dir=" + directory,
+                "about:blank"));
+        if (System.getProperty("user.name").equals("root")) {
+            // Chromium refuses to start as root with its sandbox. The browser opens only the test's pages.
+            command.add(1, "--no-sandbox");
+        }
+        Browser browser = new Browser(new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start());
@@ -96,6 +104,7 @@ final class Browser implements AutoCloseable {
         socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .buildAsync(URI.create("ws://127.0.0.1:" + portAndPath.get(0) + portAndPath.get(1)), new Receiver())
+                .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .join();
         JsonNode target = call("Target.createTarget", Map.of("url", "about:blank"));
         session = call("Target.attachToTarget", Map.of("targetId", target.get("targetId"), "flatten", true))

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
-import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.LocalCluster;
@@ -28,6 +29,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -74,24 +77,29 @@ final class StatusPageBrowserIT {
         try (Browser started = Browser.start(executable, profile);
                 LocalCluster cluster = LocalCluster.builder()
                         .drivesPlacement()
-                        // A slow disk must not keep the traffic below the rate at which a key counts as hot.
                         .durability(Durability.MEMORY)
                         .requestTimeout(TIMEOUT)
                         .customize((i, builder) -> builder.spreadLoad(LoadSpreading.WHEN_UNEVEN))
-                        .startAndAwaitReady();
+                        .start();
                 StatusServer server = StatusServer.start(cluster.node(0), 0)) {
             browser = started;
+            cluster.awaitReady(TIMEOUT);
             ElastickvNode node = cluster.node(0);
+            // The screenshots show the planner's own decisions. Otherwise, the planner must not compete with the test.
+            node.admin().setAutomation(SCREENSHOTS == null ? Automation.OFF : Automation.ALL, TIMEOUT);
             createMapsAndLocks(cluster);
             browser.useColorScheme("light");
             browser.open(server.uri());
-            Future<?> traffic = threads.submit(() -> sendTraffic(node));
+            Future<?> hotTraffic = threads.submit(() -> readHotKey(node));
+            Future<?> otherTraffic = threads.submit(() -> sendOtherTraffic(node));
 
-            checkHotSpot(node);
+            checkHotSpot();
+            checkDecision(node);
             checkMapsAndLocks();
             saveScreenshots("status-page");
             trafficRuns.set(false);
-            traffic.get();
+            hotTraffic.get();
+            otherTraffic.get();
             checkPause();
             checkFilter();
 
@@ -122,45 +130,62 @@ final class StatusPageBrowserIT {
         // The long lease keeps the holder and the waiter alive even if the machine stalls.
         cluster.node(1).coordination().withLease(LEASE).lock(LOCK).lock();
         FencedLock contended = cluster.node(2).coordination().withLease(LEASE).lock(LOCK);
-        threads.execute(() -> {
-            try {
-                contended.lockInterruptibly();
-            } catch (InterruptedException | ElastickvException expected) {
-                // The request waits until its node is stopped.
-            }
-        });
+        // The request fails when its node is stopped. With execute, Awaitility would report that as a test failure.
+        Future<?> unused = threads.submit(contended::lock);
     }
 
-    /** Sends half of the reads to one key, and most other operations to the slots of one shard. */
-    private void sendTraffic(ElastickvNode node) {
+    /**
+     * Reads one key far more often than the 100 times per second at which a key counts as hot. Local reads wait for
+     * neither a leader nor the network, so a slow machine reaches that rate too. The pauses leave CPU time for the
+     * browser.
+     */
+    private void readHotKey(ElastickvNode node) {
+        while (trafficRuns.get()) {
+            sendAndPause(200, i -> node.asyncStore().get(HOT_KEY, ReadConsistency.local()));
+        }
+    }
+
+    /** Sends light traffic, most of which goes to the first quarter of the slots. */
+    private void sendOtherTraffic(ElastickvNode node) {
         Random random = new Random(39);
         List<Bytes> keys = IntStream.range(0, 4_000)
                 .mapToObj(i -> Bytes.utf8("product-" + i))
                 .filter(key -> KeySlot.of(key) < KeySlot.COUNT / 4 || random.nextInt(12) == 0)
                 .toList();
         while (trafficRuns.get()) {
-            CompletableFuture<?>[] calls = new CompletableFuture<?>[64];
-            for (int i = 0; i < calls.length; i++) {
-                Bytes key = i % 2 == 0 ? HOT_KEY : keys.get(random.nextInt(keys.size()));
-                calls[i] = i % 8 == 1
+            sendAndPause(32, i -> {
+                Bytes key = keys.get(random.nextInt(keys.size()));
+                return i % 8 == 0
                         ? node.asyncStore().put(key, key)
                         : node.asyncStore().get(key);
-            }
-            // A call that fails on a stalled machine does not matter to the page.
-            CompletableFuture.allOf(calls).exceptionally(failure -> null).join();
+            });
         }
     }
 
-    private void checkHotSpot(ElastickvNode node) {
+    private static void sendAndPause(int count, IntFunction<CompletableFuture<?>> call) {
+        CompletableFuture<?>[] calls = IntStream.range(0, count).mapToObj(call).toArray(CompletableFuture<?>[]::new);
+        // A call that fails on a stalled machine does not matter to the page.
+        CompletableFuture.allOf(calls).exceptionally(failure -> null).join();
+        LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+    }
+
+    private void checkHotSpot() {
         eventually().until(() -> browser.text("shards").contains(HOT_KEY.toUtf8()));
         eventually().untilAsserted(() -> {
             List<Integer> column = newestColumn();
             assertThat(column.get(HOT_BAND)).isBetween(0, COLD - 1).isEqualTo(Collections.min(column));
         });
+    }
 
+    /** Whether the planner reacts to the hot spot depends on the machine's speed, so the test requests a split. */
+    private void checkDecision(ElastickvNode node) {
+        if (SCREENSHOTS == null) {
+            node.admin().splitShard(node.cluster().shardOfSlot(0).id(), 1_000, TIMEOUT);
+        }
         OperationInfo decision = eventually()
                 .until(() -> node.cluster().operations().stream().findFirst(), Optional::isPresent)
                 .orElseThrow();
+        assertThat(decision.reason()).isNotBlank();
         eventually()
                 .untilAsserted(
                         () -> assertThat(browser.text("operations")).contains(decision.what(), decision.reason()));
