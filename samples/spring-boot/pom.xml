@@ -31,11 +31,6 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-codecs</artifactId>
-            <version>${project.version}</version>
-        </dependency>
-        <dependency>
-            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-spring-cache</artifactId>
             <version>${project.version}</version>
         </dependency>
