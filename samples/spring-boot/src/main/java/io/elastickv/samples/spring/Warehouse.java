@@ -4,6 +4,8 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.FencedLock;
+import java.util.Map;
+import java.util.stream.StreamSupport;
 import org.springframework.stereotype.Service;
 
 /** Counts the stock of each product. A lock per product makes the buyers on all instances take turns. */
@@ -25,7 +27,9 @@ public class Warehouse {
 
     /** Returns the number of items of all products. */
     public long countAll() {
-        return stock.snapshot().values().stream().mapToLong(Long::longValue).sum();
+        return StreamSupport.stream(stock.entries().spliterator(), false)
+                .mapToLong(Map.Entry::getValue)
+                .sum();
     }
 
     /** Adds items of a product to the stock. */

@@ -7,6 +7,7 @@ import io.elastickv.embedded.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs three processes of the packaged shop, and kills one of them while customers are shopping on all three. */
-@Timeout(400)
+@Timeout(900)
 class KilledInstanceIT {
 
     private static final int VICTIM = 2;
@@ -66,15 +67,25 @@ class KilledInstanceIT {
     /** Starts the last instance alone, and then the others. Returns the process of the last instance. */
     private Process startInReverseOrder() throws Exception {
         Process first = start(VICTIM);
-        operator.awaitStatus(webPorts.get(VICTIM), "GET /actuator/health/liveness", 200);
+        awaitProbe(webPorts.get(VICTIM), "liveness");
         assertThat(operator.send(webPorts.get(VICTIM), "GET /actuator/health/readiness")
                         .statusCode())
                 .isEqualTo(503);
         start(1);
         start(0);
-        webPorts.forEach(port -> operator.awaitStatus(port, "GET /actuator/health/readiness", 200));
+        webPorts.forEach(port -> awaitProbe(port, "readiness"));
         assertThat(logOf(0)).as("the jar needs no JVM flags").content().contains("values off heap");
         return first;
+    }
+
+    /** Waits for a starting instance. On an overloaded machine, the start of a JVM can take minutes. */
+    private void awaitProbe(int port, String probe) {
+        await(probe + " on port " + port)
+                .atMost(Duration.ofMinutes(5))
+                .failFast("An instance has exited.", () -> !processes.stream().allMatch(Process::isAlive))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() ->
+                        operator.send(port, "GET /actuator/health/" + probe).statusCode() == 200);
     }
 
     private void shopAndKill(Process victim) throws Exception {
