@@ -28,11 +28,10 @@ final class Masking {
      */
     static String key(String key) {
         int open = key.indexOf('{');
-        if (open < 0) {
+        int close = key.lastIndexOf('}');
+        if (open < 0 || close < open) {
             return name(key);
         }
-        // The closing brace is missing if the key has been truncated.
-        int close = key.lastIndexOf('}') > open ? key.lastIndexOf('}') : key.length();
         String tag = key.substring(open + 1, close);
         return name(key.substring(0, open + 1))
                 + (tag.length() > MAX_VISIBLE_CHARACTERS ? shorten(tag) : tag)

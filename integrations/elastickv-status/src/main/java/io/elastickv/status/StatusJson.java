@@ -33,7 +33,7 @@ final class StatusJson {
     private static final int MAX_OPERATIONS = 50;
     private static final int MAX_HOLDERS = 5;
     private static final int MAX_HOT_KEYS = 3;
-    private static final int MAX_KEY_BYTES = 120;
+    private static final int MAX_KEY_LENGTH = 120;
 
     private StatusJson() {}
 
@@ -163,16 +163,18 @@ final class StatusJson {
     }
 
     /**
-     * Decodes the beginning of a key as UTF-8 and masks the parts that may be secret. A byte that is not valid UTF-8 is
-     * written as {@code \xNN}.
+     * Decodes a key as UTF-8, masks the parts that may be secret, and truncates the result. A byte that is not valid
+     * UTF-8 is written as {@code \xNN}.
      */
     static String printable(Bytes key) {
-        ByteBuffer in = ByteBuffer.wrap(key.toByteArray(), 0, Math.min(key.length(), MAX_KEY_BYTES));
-        CharBuffer out = CharBuffer.allocate(4 * MAX_KEY_BYTES);
+        ByteBuffer in = ByteBuffer.wrap(key.toByteArray());
+        CharBuffer out = CharBuffer.allocate(4 * key.length());
         CharsetDecoder decoder = UTF_8.newDecoder();
         while (decoder.decode(in, out, true).isError()) {
             out.put("\\x").put(HexFormat.of().toHexDigits(in.get()));
         }
-        return Masking.key(out.flip().toString()) + (key.length() > MAX_KEY_BYTES ? "..." : "");
+        // Truncate after masking, because an ID that has been cut off would not be recognized.
+        String masked = Masking.key(out.flip().toString());
+        return masked.length() > MAX_KEY_LENGTH ? masked.substring(0, MAX_KEY_LENGTH) + "..." : masked;
     }
 }

@@ -7,6 +7,7 @@ import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.OperationInfo;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.status.internal.Json;
 import io.elastickv.status.internal.TrafficHistory;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -80,8 +82,8 @@ public final class StatusPage {
         this.traffic = new Section<>(LOAD_INTERVAL, clock, this::sampleTraffic);
         this.loads = new Section<>(LOAD_INTERVAL, clock, () -> node.cluster().loads(QUERY_TIMEOUT));
         this.memory = new Section<>(LOCK_INTERVAL, clock, () -> node.admin().memory(QUERY_TIMEOUT));
-        this.maps = new Section<>(SIZE_INTERVAL, clock, this::largestMapsFirst);
-        this.locks = new Section<>(LOCK_INTERVAL, clock, this::mostContendedLocksFirst);
+        this.maps = new Section<>(SIZE_INTERVAL, clock, () -> explainIfNotJoined(this::largestMapsFirst));
+        this.locks = new Section<>(LOCK_INTERVAL, clock, () -> explainIfNotJoined(this::mostContendedLocksFirst));
     }
 
     /** Returns a clock that starts at the system time and is not affected by later changes of the system time. */
@@ -98,6 +100,21 @@ public final class StatusPage {
             thread.setDaemon(true);
             return thread;
         });
+    }
+
+    /**
+     * Runs a query that needs a recent cluster version. A node that has never reached the cluster does not know the
+     * version, so the query's own message would wrongly ask for an upgrade.
+     */
+    private <T> T explainIfNotJoined(Supplier<T> query) {
+        try {
+            return query.get();
+        } catch (UnavailableException e) {
+            if (node.cluster().status().shards().isEmpty()) {
+                throw new UnavailableException("node " + node.name() + " has not reached the cluster yet");
+            }
+            throw e;
+        }
     }
 
     private TrafficHistory sampleTraffic() {

@@ -69,7 +69,7 @@ final class StatusPageTest {
         fake.answer("maps", () -> List.of(new MapInfo("carts", 1, 2, false)));
         data("");
         fake.answer("maps", () -> {
-            throw new UnavailableException("no majority");
+            throw new IllegalStateException("no majority");
         });
         clock.addAndGet(10_000);
 
@@ -82,6 +82,14 @@ final class StatusPageTest {
         fake.answer("maps", List::of);
         clock.addAndGet(10_000);
         assertThat(data("").findValues("error")).isEmpty();
+    }
+
+    @Test
+    void aNodeThatHasNotReachedTheClusterDoesNotAskForAnUpgrade() throws IOException {
+        fake.answer("locks", () -> {
+            throw new UnavailableException("upgrade every node");
+        });
+        assertThat(data("").at("/locks/error").asText()).isEqualTo("node n0 has not reached the cluster yet");
     }
 
     @Test
@@ -127,8 +135,8 @@ final class StatusPageTest {
 
         assertThat(data("").findValuesAsText("key"))
                 .containsExactly("sessions:{3f2a9c1e***}", "to:{my_***}", "cart:3f2a9c1e***");
-        assertThat(StatusJson.printable(Bytes.utf8("k".repeat(84) + "{" + SESSION_ID + "}")))
-                .endsWith("k{3f2a9c1e***...");
+        assertThat(StatusJson.printable(Bytes.utf8("k".repeat(84) + ":" + SESSION_ID)))
+                .endsWith("k:3f2a9c1e***");
         assertThat(StatusJson.printable(Bytes.utf8("{user:42}:product-123456789")))
                 .isEqualTo("{user:42}:product-123456789");
     }
