@@ -182,6 +182,11 @@
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-status</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-spring-boot-starter</artifactId>
                 <version>${project.version}</version>
             </dependency>

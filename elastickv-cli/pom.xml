@@ -30,7 +30,6 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-status</artifactId>
-            <version>${project.version}</version>
         </dependency>
         <!-- The next two dependencies override the test scope of the parent POM. -->
         <dependency>

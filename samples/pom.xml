@@ -41,7 +41,6 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-status</artifactId>
-            <version>${project.version}</version>
         </dependency>
         <!-- Overrides the test scope of the parent POM. -->
         <dependency>
