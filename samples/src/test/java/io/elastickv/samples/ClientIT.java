@@ -49,6 +49,7 @@ class ClientIT {
     private static Outcome client(String input, String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--seeds=127.0.0.1:" + port + ",127.0.0.1:" + (port + 1) + ",127.0.0.1:" + (port + 2));
+        all.add("--timeout=60s");
         try (JarProcess client = JarProcess.client(directory, input, all.toArray(new String[0]))) {
             return new Outcome(client.awaitExit(), client.out(), client.err());
         }

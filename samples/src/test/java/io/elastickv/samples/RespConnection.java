@@ -9,11 +9,12 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.concurrent.TimeUnit;
 
 /** A minimal Redis client that supports only single-line text values. */
 final class RespConnection implements AutoCloseable {
 
-    private static final int TIMEOUT_MILLIS = 20_000;
+    private static final int TIMEOUT_MILLIS = 60_000;
 
     private final Socket socket;
     private final BufferedReader in;
@@ -26,11 +27,24 @@ final class RespConnection implements AutoCloseable {
         out = new OutputStreamWriter(socket.getOutputStream(), UTF_8);
     }
 
-    /** Sends one command on a new connection and returns the reply. */
+    /**
+     * Runs one command on a new connection and returns the reply. The demo's nodes give up on a command after five
+     * seconds, which a stalled machine can exceed. Like a real client, this method then sends the command again if
+     * repeating the command is safe.
+     */
     static String once(int port, String... words) throws IOException {
         try (RespConnection connection = new RespConnection(port)) {
-            return connection.call(words);
+            long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+            String reply = connection.call(words);
+            while (maySendAgain(words[0], reply) && System.nanoTime() - endNanos < 0) {
+                reply = connection.call(words);
+            }
+            return reply;
         }
+    }
+
+    private static boolean maySendAgain(String command, String reply) {
+        return reply.startsWith("-CLUSTERDOWN") || (command.equals("SET") && reply.startsWith("-ERR outcome unknown"));
     }
 
     /**

@@ -72,8 +72,9 @@ final class HeatCommand implements Callable<Integer> {
         cluster.operations().forEach(operation -> reported.add(operation.id() + " " + operation.outcome()));
         Output output = session.output();
         String heading = "";
-        long endNanos = System.nanoTime() + length.toNanos();
-        for (long next = System.nanoTime(); next - endNanos < 0; next += 1_000_000_000L) {
+        long startNanos = System.nanoTime();
+        long endNanos = startNanos + length.toNanos();
+        for (long next = startNanos; next - endNanos < 0; next += 1_000_000_000L) {
             reportOperations(cluster, reported);
             List<ShardInfo> shards = cluster.shards();
             String shardLine = HeatText.shards(shards, columns);

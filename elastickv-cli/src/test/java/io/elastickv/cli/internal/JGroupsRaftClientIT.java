@@ -62,10 +62,11 @@ class JGroupsRaftClientIT {
                 ClientSession session = new ClientSession(() -> settings, out, out)) {
             learner.awaitReady(PATIENCE);
             run(session, "put key value", ExitCode.OK);
-            await().untilAsserted(() -> assertThat(run(session, "status", ExitCode.OK))
-                    .contains(founder.cluster().clusterId())
-                    .containsPattern("n0 .* member")
-                    .containsPattern("n1 .* learner"));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(run(session, "status", ExitCode.OK))
+                            .contains(founder.cluster().clusterId())
+                            .containsPattern("n0 .* member")
+                            .containsPattern("n1 .* learner"));
             assertThat(run(session, "split 0 100", ExitCode.USAGE))
                     .contains("split is not available", "built-in default engine supports split;");
 

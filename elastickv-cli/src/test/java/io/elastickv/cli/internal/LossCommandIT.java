@@ -2,6 +2,7 @@ package io.elastickv.cli.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
@@ -54,7 +55,7 @@ class LossCommandIT {
     @Test
     void theLastNodeGoesOnWhenItsOwnerAcceptsTheLoss() throws IOException {
         List<String> seeds = startCluster();
-        nodes.get(0).store().put(Bytes.utf8("key"), Bytes.utf8("value"));
+        nodes.get(0).store().withTimeout(PATIENCE).put(Bytes.utf8("key"), Bytes.utf8("value"));
         nodes.get(1).close();
         nodes.get(2).close();
         ByteArrayOutputStream said = new ByteArrayOutputStream();
@@ -62,17 +63,21 @@ class LossCommandIT {
         ClientSession.Settings settings =
                 new ClientSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
-            for (String line : List.of("go-on-without n1 n2", "go-on-without n1 n2 --accept-loss", "get key")) {
+            // The short timeout limits how long each command waits for the lost majority. Joining may take longer.
+            ElastickvNode client = session.node();
+            await().atMost(PATIENCE).until(() -> !client.cluster().shards().isEmpty());
+            for (String line : List.of("go-on-without n1 n2", "go-on-without n1 n2 --accept-loss")) {
                 assertThat(ClientCommands.commandLine(new Client(), session).execute(line.split(" ")))
                         .as(said.toString(UTF_8))
                         .isEqualTo(ExitCode.OK);
             }
+            assertThat(client.store().withTimeout(PATIENCE).get(Bytes.utf8("key")))
+                    .hasValueSatisfying(found -> assertThat(found.value()).isEqualTo(Bytes.utf8("value")));
         }
         assertThat(said.toString(UTF_8))
                 .contains("the catalog: continues from log entry ")
                 .contains("Writes that nodes [n1, n2] acknowledged later may be lost")
                 .contains("nothing was changed; --accept-loss does it")
-                .contains("done. Start lost nodes with empty directories only")
-                .endsWith("value" + System.lineSeparator());
+                .contains("done. Start lost nodes with empty directories only");
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.cli.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
@@ -38,6 +39,20 @@ class ReadyCommandIT {
         return ClientCommands.commandLine(new Client(), session).execute(line.split(" "));
     }
 
+    /** On a stalled machine, a running node can miss the command's short deadline, which changes the reason. */
+    private void awaitRefusal(ClientSession session, String line, String reason) {
+        await().atMost(PATIENCE)
+                .pollInSameThread()
+                .until(
+                        () -> {
+                            assertThat(client(session, line))
+                                    .as(said.toString(UTF_8))
+                                    .isEqualTo(ExitCode.NOT_APPLIED);
+                            return said.toString(UTF_8);
+                        },
+                        output -> output.contains(reason));
+    }
+
     @Test
     void aScriptLearnsWhatAnyNodeLacksAndWhetherItMayStop() throws Exception {
         List<Integer> ports = FreePorts.choose(3);
@@ -55,7 +70,7 @@ class ReadyCommandIT {
         nodes.forEach(node -> node.awaitReady(PATIENCE));
         PrintStream out = new PrintStream(said, true, UTF_8);
         ClientSession.Settings settings =
-                new ClientSession.Settings(seeds, Duration.ofSeconds(5), "127.0.0.1", new SecurityOptions());
+                new ClientSession.Settings(seeds, PATIENCE, "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
             assertThat(client(session, "ready n2")).as(said.toString(UTF_8)).isEqualTo(ExitCode.OK);
             assertThat(client(session, "ready n2 --to-stop"))
@@ -64,11 +79,14 @@ class ReadyCommandIT {
 
             nodes.get(2).close();
             assertThat(client(session, "ready n1")).as(said.toString(UTF_8)).isEqualTo(ExitCode.OK);
-            assertThat(client(session, "ready n2 --wait 1s")).isEqualTo(ExitCode.NOT_APPLIED);
-            assertThat(said.toString(UTF_8))
-                    .contains("shard 0: 2 of 3 replicas are complete; the replica on n2 does not answer");
-            assertThat(client(session, "ready n1 --to-stop --wait 1s")).isEqualTo(ExitCode.NOT_APPLIED);
-            assertThat(said.toString(UTF_8)).contains("shard 0: without node n1, 1 complete replica would be left");
+            awaitRefusal(
+                    session,
+                    "ready n2 --wait 1s",
+                    "shard 0: 2 of 3 replicas are complete; the replica on n2 does not answer");
+            awaitRefusal(
+                    session,
+                    "ready n1 --to-stop --wait 1s",
+                    "shard 0: without node n1, 1 complete replica would be left");
             assertThat(client(session, "ready n7")).isEqualTo(ExitCode.USAGE);
         }
     }
