@@ -89,7 +89,7 @@
                 </exclusion>
             </exclusions>
         </dependency>
-        <!-- These two adapters come without their libraries, and are inactive until the application adds one. -->
+        <!-- This adapter comes without ShedLock, and is inactive until the application adds ShedLock. -->
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-shedlock</artifactId>
@@ -102,30 +102,19 @@
             </exclusions>
         </dependency>
         <dependency>
-            <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-spring-integration</artifactId>
-            <version>${project.version}</version>
-            <exclusions>
-                <exclusion>
-                    <groupId>org.springframework.integration</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
-        </dependency>
-        <dependency>
             <groupId>net.javacrumbs.shedlock</groupId>
             <artifactId>shedlock-core</artifactId>
             <version>${shedlock.version}</version>
             <optional>true</optional>
         </dependency>
+        <!-- These modules move an application's locks, caches or sessions into the cluster, so the application must
+             choose them. -->
         <dependency>
-            <groupId>org.springframework.integration</groupId>
-            <artifactId>spring-integration-core</artifactId>
-            <version>${spring-integration.version}</version>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-spring-integration</artifactId>
+            <version>${project.version}</version>
             <optional>true</optional>
         </dependency>
-        <!-- These modules move an application's caches or sessions into the cluster, so the application must choose
-             them. -->
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-spring-cache</artifactId>

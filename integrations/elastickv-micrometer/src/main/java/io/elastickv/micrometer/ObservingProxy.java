@@ -74,9 +74,10 @@ record ObservingProxy(
 
     /** Returns an observed view of a node or store, or the argument if it already reports to the registry. */
     static <T> T observe(Class<T> type, T target, ObservationRegistry registry) {
+        // A registry that forwards to another registry has the same configuration.
         boolean isObserved = Proxy.isProxyClass(target.getClass())
                 && Proxy.getInvocationHandler(target) instanceof ObservingProxy handler
-                && handler.registry.equals(registry);
+                && handler.registry.observationConfig().equals(registry.observationConfig());
         return isObserved ? target : create(type, new ObservingProxy(target, registry, new MapTags(), "", null));
     }
 

@@ -43,7 +43,12 @@ class ObservedNodeIT {
 
     @BeforeAll
     static void start() {
-        cluster = LocalCluster.builder().nodes(1).shards(1).drivesPlacement().startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(1)
+                .requestTimeout(PATIENCE)
+                .drivesPlacement()
+                .startAndAwaitReady();
     }
 
     @AfterAll

@@ -33,10 +33,15 @@ import net.javacrumbs.shedlock.support.LockException;
  * <p>Each entry identifies the lock's holder, and only that holder can extend or release the lock. The provider sends
  * durations to the store instead of timestamps, so the applications' clocks do not have to be synchronized.
  *
- * <p>If the store fails, acquiring, extending and releasing a lock throw a {@link LockException} whose cause is the
- * {@link ElastickvException}.
+ * <p>If the store fails, acquiring, extending and releasing a lock throw an {@link ElastickvException}. With ShedLock 7
+ * or later, they throw a {@link LockException} with that cause instead, as these versions require.
  */
 public final class ElastickvLockProvider implements ExtensibleLockProvider {
+    /** ShedLock has no version number at run time, but version 7 replaced its own null annotations with JSpecify. */
+    private static final boolean SHEDLOCK_7 =
+            LockException.class.getResource("/net/javacrumbs/shedlock/support/annotation/NonNull.class") == null;
+
+    private final boolean wrapsFailures;
     private final ElastickvNode node;
     private final DistributedMap<String, String> locks;
 
@@ -57,6 +62,11 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
      * @param mapName the name of the map that stores the locks
      */
     public ElastickvLockProvider(ElastickvNode node, String mapName) {
+        this(node, mapName, SHEDLOCK_7);
+    }
+
+    ElastickvLockProvider(ElastickvNode node, String mapName, boolean wrapsFailures) {
+        this.wrapsFailures = wrapsFailures;
         this.node = node;
         this.locks = node.map(mapName, Codecs.utf8(), Codecs.utf8());
     }
@@ -114,6 +124,9 @@ public final class ElastickvLockProvider implements ExtensibleLockProvider {
             try {
                 return operation.get();
             } catch (ElastickvException e) {
+                if (!wrapsFailures) {
+                    throw e;
+                }
                 throw new LockException(
                         "Cannot " + action + " the lock " + lockConfiguration.getName() + ": " + e.getMessage(), e);
             }

@@ -20,8 +20,9 @@ class LockExceptionIT {
     private static final Duration HOUR = Duration.ofHours(1);
 
     @Test
-    void everyFailureOfTheStoreIsALockException(@TempDir Path directory) {
+    void aFailureOfTheStoreIsALockExceptionOnlyForShedLock7(@TempDir Path directory) {
         ElastickvLockProvider provider;
+        ElastickvLockProvider forShedLock6;
         SimpleLock plain;
         SimpleLock lingering;
         try (ElastickvNode node = Elastickv.builder()
@@ -32,10 +33,12 @@ class LockExceptionIT {
                 .requestTimeout(Duration.ofSeconds(60))
                 .dataDirectory(directory)
                 .start()) {
-            provider = new ElastickvLockProvider(node);
+            provider = new ElastickvLockProvider(node, "shedlock", true);
+            forShedLock6 = new ElastickvLockProvider(node);
             plain = provider.lock(job("plain", Duration.ZERO)).orElseThrow();
             lingering = provider.lock(job("lingering", HOUR)).orElseThrow();
         }
+        assertThatThrownBy(() -> forShedLock6.lock(job("late", Duration.ZERO))).isInstanceOf(ElastickvException.class);
         assertFails(() -> provider.lock(job("late", Duration.ZERO)), "acquire the lock late");
         assertFails(() -> plain.extend(HOUR, Duration.ZERO), "extend the lock plain");
         assertFails(plain::unlock, "release the lock plain");

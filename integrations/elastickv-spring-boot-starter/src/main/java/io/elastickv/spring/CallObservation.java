@@ -13,7 +13,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Replaces each node bean with an observed view if {@code elastickv.observe-calls} is set. Maps, caches and sessions
- * are built from the node bean, so their calls are observed too.
+ * are built from the node bean, so their calls are observed too. A node class of the application is not replaced,
+ * because other beans may inject it by its class.
  */
 record CallObservation(Environment environment, ObjectProvider<ObservationRegistry> registries)
         implements BeanPostProcessor {
@@ -21,9 +22,18 @@ record CallObservation(Environment environment, ObjectProvider<ObservationRegist
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         return bean instanceof ElastickvNode node
+                        && isBuiltIn(bean.getClass())
                         && environment.getProperty("elastickv.observe-calls", Boolean.class, false)
-                ? ObservedStores.observeNode(node, new LazyRegistry(SingletonSupplier.of(registries::getObject)))
+                ? ObservedStores.observeNode(node, new LazyRegistry(SingletonSupplier.of(this::registry)))
                 : bean;
+    }
+
+    private static boolean isBuiltIn(Class<?> type) {
+        return type.getName().startsWith("io.elastickv.") && type.getName().contains(".internal.");
+    }
+
+    private ObservationRegistry registry() {
+        return registries.getIfAvailable(() -> ObservationRegistry.NOOP);
     }
 
     /** Fetches the registry at its first use, because the beans that configure the registry may depend on the node. */

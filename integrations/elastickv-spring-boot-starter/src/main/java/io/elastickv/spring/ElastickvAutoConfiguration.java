@@ -4,6 +4,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.micrometer.ElastickvMetrics;
+import io.elastickv.micrometer.ObservedStores;
 import io.micrometer.observation.ObservationRegistry;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -80,11 +81,16 @@ public final class ElastickvAutoConfiguration {
     @ConditionalOnMissingBean
     KeyValueStore elastickvStore(
             ElastickvNode node, ElastickvProperties properties, ObjectProvider<ObservationRegistry> registries) {
-        if (properties.observeCalls() && registries.getIfAvailable() == null) {
+        if (!properties.observeCalls()) {
+            return node.store();
+        }
+        ObservationRegistry registry = registries.getIfAvailable();
+        if (registry == null) {
             throw new IllegalStateException(
                     "elastickv.observe-calls needs an ObservationRegistry: add spring-boot-starter-actuator");
         }
-        return node.store();
+        // This call has no effect if the node is already observed.
+        return ObservedStores.observe(node.store(), registry);
     }
 
     @Bean

@@ -98,11 +98,19 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
                         + " in {}. To use the configured node, set elastickv.data-directory in the test's properties.",
                 directory);
         Integer port = TestDetection.isInherited(environment, "elastickv.port") ? null : properties.port();
-        return own(customize(properties
+        Elastickv builder = customize(properties
                 .tune(Elastickv.builder())
                 .name(name())
                 .port(Objects.requireNonNullElse(port, 0))
-                .dataDirectory(directory)));
+                .dataDirectory(directory));
+        try {
+            return own(builder);
+        } catch (IllegalArgumentException e) {
+            // A customizer may have set seeds, which need the configured address. Other mistakes fail again.
+            return own(builder.address(
+                    Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
+                    Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));
+        }
     }
 
     /** The customizers are left out, because they may name the production directory or cluster. */

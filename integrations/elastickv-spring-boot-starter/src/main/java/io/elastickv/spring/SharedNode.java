@@ -2,8 +2,8 @@ package io.elastickv.spring;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +14,10 @@ import org.slf4j.LoggerFactory;
  */
 final class SharedNode {
     private static final Logger LOG = LoggerFactory.getLogger(SharedNode.class);
-    private static final Map<Object, SharedNode> RUNNING = new HashMap<>();
+    private static final List<SharedNode> RUNNING = new ArrayList<>();
+
+    /** The part of a failure's message that shows that another node has locked the data directory. */
+    private static final String DIRECTORY_IN_USE = "in use by another node";
 
     private final Object identity;
     private final ElastickvNode node;
@@ -28,19 +31,23 @@ final class SharedNode {
     }
 
     /**
-     * Starts a node, or joins the users of the running node with the same identity. The start is tried first, because a
-     * customizer may have given the builder a directory and a port that the identity does not show.
+     * Starts a node, or joins the users of the node that occupies the directory. The start is tried first, because a
+     * customizer may have given the builder a directory and a port that the identity does not show. For the same
+     * reason, several running nodes can have the identity. The occupant is then unknown, and the start fails.
      */
     static synchronized SharedNode acquire(Object identity, Elastickv builder) {
         try {
             SharedNode started = new SharedNode(identity, builder.start());
-            RUNNING.put(identity, started);
+            RUNNING.add(started);
             return started;
-        } catch (RuntimeException e) {
-            SharedNode running = RUNNING.get(identity);
-            if (running == null || e instanceof IllegalArgumentException) {
+        } catch (IllegalStateException e) {
+            List<SharedNode> candidates = RUNNING.stream()
+                    .filter(other -> other.identity.equals(identity))
+                    .toList();
+            if (candidates.size() != 1 || !String.valueOf(e.getMessage()).contains(DIRECTORY_IN_USE)) {
                 throw e;
             }
+            SharedNode running = candidates.get(0);
             LOG.info(
                     "Another application context in this JVM already runs the node {}. Both contexts share the node,"
                             + " its data and the first context's node settings.",
@@ -57,7 +64,7 @@ final class SharedNode {
     void release() {
         synchronized (SharedNode.class) {
             if (--users == 0) {
-                RUNNING.remove(identity, this);
+                RUNNING.remove(this);
                 node.close();
             }
         }

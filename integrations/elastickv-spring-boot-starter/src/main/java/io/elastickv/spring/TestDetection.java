@@ -2,16 +2,22 @@ package io.elastickv.spring;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.OriginLookup;
 import org.springframework.boot.origin.PropertySourceOrigin;
 import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.io.Resource;
 
 /** Recognizes a {@code @SpringBootTest}, and the properties that such a test merely inherits from its application. */
@@ -22,6 +28,14 @@ final class TestDetection {
     /** Matches the files that Maven, Gradle, IntelliJ IDEA and Eclipse copy from {@code src/main/resources}. */
     private static final Pattern MAIN_RESOURCE = Pattern.compile(
             ".*/(target/classes|resources/main|out/production/[^/]+|bin/main)/(config/)?(?![^/]*test)[^/]+");
+
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^:}$]+)");
+
+    /** The sources of values such as {@code user.home}, which are the same with and without a test. */
+    private static final Set<String> GENERAL_SOURCES = Set.of(
+            StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME,
+            StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+            "random");
 
     private TestDetection() {}
 
@@ -35,12 +49,34 @@ final class TestDetection {
                 && Stream.of("elastickv.seeds", "elastickv.join", "elastickv.dns")
                         .flatMap(name -> Stream.of(name, name + "[0]"))
                         .flatMap(name -> find(environment, name).stream())
-                        .allMatch(TestDetection::isFromMainResource);
+                        .allMatch(property -> isInherited(environment, property));
     }
 
     /** Returns whether the property is set, and comes from a configuration file that is shipped to production. */
     static boolean isInherited(Environment environment, String name) {
-        return find(environment, name).filter(TestDetection::isFromMainResource).isPresent();
+        return find(environment, name)
+                .filter(property -> isInherited(environment, property))
+                .isPresent();
+    }
+
+    /** A value such as {@code ${seeds}} is not inherited if the test defines the placeholder. */
+    private static boolean isInherited(Environment environment, ConfigurationProperty property) {
+        return isFromMainResource(property.getOrigin())
+                && PLACEHOLDER
+                        .matcher(property.getValue().toString())
+                        .results()
+                        .noneMatch(placeholder -> isDefinedByTest(environment, placeholder.group(1)));
+    }
+
+    private static boolean isDefinedByTest(Environment environment, String name) {
+        for (PropertySource<?> source : ((ConfigurableEnvironment) environment).getPropertySources()) {
+            if (!ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)
+                    && source.containsProperty(name)) {
+                return !GENERAL_SOURCES.contains(source.getName())
+                        && !isFromMainResource(OriginLookup.getOrigin(source, name));
+            }
+        }
+        return false;
     }
 
     private static Optional<ConfigurationProperty> find(Environment environment, String name) {
@@ -53,8 +89,8 @@ final class TestDetection {
         return Optional.empty();
     }
 
-    private static boolean isFromMainResource(ConfigurationProperty property) {
-        Origin origin = property.getOrigin();
+    private static boolean isFromMainResource(@Nullable Origin outermost) {
+        Origin origin = outermost;
         while (origin instanceof PropertySourceOrigin wrapper) {
             origin = wrapper.getOrigin();
         }

@@ -8,6 +8,8 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.embedded.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,10 +85,7 @@ class NodeLauncherIT {
 
     @Test
     void aNodeThatOnlyACustomizerConfiguresIsNotTheDevelopmentNode() {
-        application
-                .withBean(
-                        ElastickvCustomizer.class,
-                        () -> builder -> builder.name("own").port(0).dataDirectory(directory))
+        customized("own", 0)
                 .run(context ->
                         assertThat(context.getBean(ElastickvNode.class).name()).isEqualTo("own"));
         assertThat(directory).isNotEmptyDirectory();
@@ -112,6 +111,49 @@ class NodeLauncherIT {
                 .withPropertyValues("elastickv.seeds=127.0.0.1:" + port)
                 .run(context -> assertThat(context).hasNotFailed());
         assertThat(data).isNotEmptyDirectory();
+    }
+
+    @Test
+    void aTestOwnsAnInheritedValueOnlyIfItDefinesThePlaceholder() throws IOException {
+        Path own = directory.resolve("own");
+        testWithFileIn("target/classes", own, "elastickv.port=0\nelastickv.data-directory=${DATA_DIR:data}")
+                .withPropertyValues("DATA_DIR=" + own)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(own).isNotEmptyDirectory();
+
+        testWithFileIn("target/classes", directory, "app=shop\nelastickv.data-directory=${user.home}/${app}/${x:y}")
+                .withPropertyValues("elastickv.enabled=false")
+                .run(context -> assertThat(TestDetection.inheritsNode(context.getEnvironment()))
+                        .isTrue());
+    }
+
+    @Test
+    void seedsFromACustomizerKeepTheInheritedPort() throws IOException {
+        Path data = directory.resolve("data");
+        int port = FreePorts.choose();
+        testWithFileIn("target/classes", data, "elastickv.port=" + port)
+                .withBean(ElastickvCustomizer.class, () -> builder -> builder.seeds("127.0.0.1:" + port))
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(data).doesNotExist();
+    }
+
+    @Test
+    void aContextNeverGetsADifferentNodeThanItsCustomizerDescribes() throws IOException {
+        try (var occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            customized("a", 0).run(first -> {
+                customized("b", occupied.getLocalPort())
+                        .run(context -> assertThat(context).hasFailed());
+                customized("c", 0)
+                        .run(second -> customized("a", 0)
+                                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("in use")));
+            });
+        }
+    }
+
+    private ApplicationContextRunner customized(String name, int port) {
+        return application.withBean(
+                ElastickvCustomizer.class,
+                () -> builder -> builder.name(name).port(port).dataDirectory(directory.resolve(name)));
     }
 
     private ApplicationContextRunner testWithFileIn(String folder, Path data, String more) throws IOException {

@@ -18,23 +18,29 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.LifecycleProcessor;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
-/** Tests the starts that need a JVM of their own, because they halt the JVM or write to its working directory. */
+/**
+ * Tests the starts that need a separate JVM, because they halt the JVM or write to its working directory. One JVM runs
+ * the application three times, and the last run halts it.
+ */
 class SeparateProcessIT {
-    private static final String TRAINING = "-Dspring.context.exit=onRefresh";
+    private static final String NEXT_RUN = "The next run starts.";
 
     @EnableCaching
     static class Application {
         @Bean
-        DistributedMap<String, String> prices(ElastickvNode node) {
+        DistributedMap<String, String> prices(ElastickvNode node, Environment environment) {
             var prices = node.map("prices", Codecs.utf8(), Codecs.utf8());
-            if (Boolean.getBoolean("write")) {
+            if (environment.containsProperty("write")) {
                 node.awaitReady(Duration.ofSeconds(60));
                 prices.put("tea", "3");
                 System.out.println("Tea costs " + prices.get("tea").orElseThrow());
@@ -50,25 +56,72 @@ class SeparateProcessIT {
             };
         }
 
-        public static void main(String[] arguments) {
-            new WebApplicationContextRunner()
+        public static void main(String[] nodeProperties) {
+            var application = new WebApplicationContextRunner()
                     .withUserConfiguration(Application.class)
                     .withConfiguration(Applications.autoConfigurations())
                     .withPropertyValues("elastickv.storage=heap", "elastickv.shards=1")
                     .withPropertyValues(
-                            "spring.main.cloud-platform=none", "elastickv.cache.caches.products.near.enabled=true")
-                    .run(context -> System.out.println(
-                            "Started " + context.getBean(ElastickvNode.class).name()));
+                            "spring.main.cloud-platform=none", "elastickv.cache.caches.products.near.enabled=true");
+            var neverHalting = application.withBean("lifecycleProcessor", IdleLifecycle.class);
+
+            start(neverHalting.withPropertyValues("write=true"));
+            System.setProperty("spring.context.exit", "onRefresh");
+            start(neverHalting.withPropertyValues(nodeProperties));
+            start(application.withPropertyValues(nodeProperties).withPropertyValues("write=true"));
+        }
+
+        private static void start(WebApplicationContextRunner application) {
+            System.out.println(NEXT_RUN);
+            application.run(context -> System.out.println(
+                    "Started " + context.getBean(ElastickvNode.class).name()));
+        }
+    }
+
+    /** Replaces the part of Spring that halts the JVM after a training run. */
+    static class IdleLifecycle implements LifecycleProcessor {
+        @Override
+        public void onRefresh() {}
+
+        @Override
+        public void onClose() {}
+
+        @Override
+        public void start() {}
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
         }
     }
 
     @TempDir
-    Path work;
+    static Path work;
 
     @TempDir
-    Path logs;
+    static Path temporaryFiles;
 
-    private String run(String... options) throws Exception {
+    @TempDir
+    static Path logs;
+
+    /** The output of each run, starting at index 1. */
+    private static String[] outputs;
+
+    @BeforeAll
+    static void runTheApplication() throws Exception {
+        try (var occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            outputs = run(
+                            "elastickv.name=n1",
+                            "elastickv.data-directory=data",
+                            "elastickv.port=" + occupied.getLocalPort())
+                    .split(NEXT_RUN);
+        }
+    }
+
+    private static String run(String... nodeProperties) throws Exception {
         String classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .map(entry -> Path.of(entry).toAbsolutePath().toString())
                 .collect(Collectors.joining(File.pathSeparator));
@@ -76,9 +129,12 @@ class SeparateProcessIT {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
-                "-Xmx256m"));
-        command.addAll(List.of(options));
-        command.addAll(List.of("-cp", classPath, Application.class.getName()));
+                "-Xmx256m",
+                "-Djava.io.tmpdir=" + temporaryFiles,
+                "-cp",
+                classPath,
+                Application.class.getName()));
+        command.addAll(List.of(nodeProperties));
         Path log = logs.resolve("output");
         Process process = new ProcessBuilder(command)
                 .directory(work.toFile())
@@ -95,36 +151,25 @@ class SeparateProcessIT {
         }
     }
 
-    private String train(String... options) throws Exception {
-        try (var occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Stream<String> node = Stream.of(
-                    TRAINING,
-                    "-Delastickv.name=n1",
-                    "-Delastickv.data-directory=data",
-                    "-Delastickv.port=" + occupied.getLocalPort());
-            return run(Stream.concat(node, Stream.of(options)).toArray(String[]::new));
-        }
-    }
-
-    @Test
-    void aTrainingRunStartsNoNode() throws Exception {
-        assertThat(train("-Djava.io.tmpdir=" + work.resolve("missing")))
-                .contains("All beans exist")
-                .doesNotContain("Started", "temporary node");
-        assertThat(work).isEmptyDirectory();
-    }
-
-    @Test
-    void aTrainingRunLeavesNothingBehindEvenIfABeanWrites() throws Exception {
-        assertThat(train("-Dwrite=true", "-Djava.io.tmpdir=" + work))
-                .contains("temporary node", "Tea costs 3", "All beans exist");
-        assertThat(work).isEmptyDirectory();
-    }
-
     @Test
     void withoutPropertiesADevelopmentNodeStartsAndExplainsItself() throws Exception {
         Path data = work.toRealPath().resolve(".elastickv/dev");
-        assertThat(run("-Dwrite=true")).contains("Tea costs 3", "Started dev", data.toString(), "elastickv.seeds");
+        assertThat(outputs[1]).contains("Tea costs 3", "Started dev", data.toString(), "elastickv.seeds");
         assertThat(data).isNotEmptyDirectory();
+    }
+
+    @Test
+    void aTrainingRunStartsNoNode() {
+        assertThat(outputs[2]).contains("All beans exist").doesNotContain("temporary node");
+        assertThat(work.resolve("data")).doesNotExist();
+    }
+
+    @Test
+    void aTrainingRunLeavesNothingBehindEvenIfABeanWrites() {
+        assertThat(outputs[3])
+                .contains("temporary node", "Tea costs 3", "All beans exist")
+                .doesNotContain("Started n1");
+        assertThat(work.toFile().list()).containsExactly(".elastickv");
+        assertThat(temporaryFiles).isEmptyDirectory();
     }
 }
