@@ -73,42 +73,14 @@
                 </exclusion>
             </exclusions>
         </dependency>
-        <!-- The JSON codecs use the application's Jackson. Adding Jackson here could change its HTTP converters. -->
-        <dependency>
-            <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-codecs</artifactId>
-            <version>${project.version}</version>
-            <exclusions>
-                <exclusion>
-                    <groupId>com.fasterxml.jackson.core</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-                <exclusion>
-                    <groupId>com.fasterxml.jackson.datatype</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
-        </dependency>
-        <!-- This adapter comes without ShedLock, and is inactive until the application adds ShedLock. -->
+        <!-- These modules change an application's behavior or bring other libraries, so the application must choose
+             them. -->
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-shedlock</artifactId>
             <version>${project.version}</version>
-            <exclusions>
-                <exclusion>
-                    <groupId>net.javacrumbs.shedlock</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
-        </dependency>
-        <dependency>
-            <groupId>net.javacrumbs.shedlock</groupId>
-            <artifactId>shedlock-core</artifactId>
-            <version>${shedlock.version}</version>
             <optional>true</optional>
         </dependency>
-        <!-- These modules move an application's locks, caches or sessions into the cluster, so the application must
-             choose them. -->
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-spring-integration</artifactId>

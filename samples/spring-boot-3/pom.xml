@@ -39,6 +39,16 @@
             <version>${project.version}</version>
         </dependency>
         <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-codecs</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-shedlock</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
             <groupId>net.javacrumbs.shedlock</groupId>
             <artifactId>shedlock-spring</artifactId>
             <version>${shedlock.version}</version>
