@@ -160,6 +160,12 @@ final class MapsIT extends ServicesFixture {
         for (long i = 0; i < 14; i++) {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
+            if (i == 9) {
+                // A write during a count gets the same age as the next write. Another eviction separates the two.
+                map.put("separator", -1L);
+                await().atMost(PATIENCE).until(() -> map.size() <= 4);
+                map.remove("separator");
+            }
         }
         assertThat(map.asMap().values()).containsExactlyInAnyOrder(10L, 11L, 12L, 13L);
     }

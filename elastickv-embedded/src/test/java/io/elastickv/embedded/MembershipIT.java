@@ -141,12 +141,13 @@ final class MembershipIT {
                         .toList();
                 view(cluster, 0).addReplica(shard, free.get(0), PATIENCE);
                 view(cluster, 1).addReplica(shard, free.get(1), PATIENCE);
-                assertThat(replicas(cluster, 1, shard)).hasSize(5);
+                awaitReplicas(cluster, shard, "n0", "n1", "n2", "n3", "n4");
                 for (String node : old) {
                     view(cluster, 2).removeReplica(shard, node, PATIENCE);
                 }
                 view(cluster, 3).addReplica(shard, old.iterator().next(), PATIENCE);
             }
+            load.awaitTotal(300);
             List<Operation> history = load.stop();
             assertLinearizable(history, 11, 300);
             for (int shard = 0; shard < 2; shard++) {
@@ -260,6 +261,7 @@ final class MembershipIT {
                         .atMost(PATIENCE)
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
+            cluster.awaitLeaderAmong(0, Set.of(0, 1));
             assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining(
@@ -356,6 +358,7 @@ final class MembershipIT {
             cluster.moveData(2, old);
             cluster.restart(2).awaitReady(PATIENCE);
             awaitFullReplication(cluster, 4, 3);
+            load.awaitTotal(300);
             List<Operation> history = load.stop();
             assertLinearizable(history, 21, 300);
             assertReplicasAreEqual(cluster, registers(12));
@@ -381,7 +384,9 @@ final class MembershipIT {
                             .isInstanceOf(UnavailableException.class)
                             .hasMessageContaining("refused: data directory")
                             .hasMessageContaining("was replaced when the node rejoined with directory"));
-            assertThatThrownBy(() -> returned.store().put(b("r1"), b("x"))).isInstanceOf(UnavailableException.class);
+            assertThatThrownBy(() ->
+                            returned.store().withTimeout(Duration.ofSeconds(5)).put(b("r1"), b("x")))
+                    .isInstanceOf(UnavailableException.class);
             cluster.store(0).put(b("r1"), b("y"));
             cluster.stop(2);
             cluster.wipe(2);
@@ -405,7 +410,7 @@ final class MembershipIT {
             for (int i = 0; i < 4_000; i++) {
                 entries.put(b("k" + i), Bytes.copyOf(new byte[500]));
             }
-            cluster.store(0).putAll(entries);
+            cluster.store(0).withTimeout(PATIENCE).putAll(entries);
             for (int shard = 0; shard < 2; shard++) {
                 Path checkpoints = cluster.directoryOf(0).resolve("checkpoints").resolve("" + shard);
                 Awaitility.await()

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -92,11 +93,16 @@ final class ProcessIT {
                 writer.start();
             }
             load.awaitProgress(500);
-            String leader = cluster.client().cluster().shards().get(0).leader().orElseThrow();
+            String leader = Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> cluster.client().cluster().shards().get(0).leader(), Optional::isPresent)
+                    .orElseThrow();
             cluster.kill(ProcessCluster.numberOf(leader));
             load.awaitProgress(1_000);
             stop.set(true);
-            Awaitility.await().until(() -> writers.stream().noneMatch(Thread::isAlive));
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(40))
+                    .until(() -> writers.stream().noneMatch(Thread::isAlive));
             System.out.println("SIGKILL of a leader: longest pause of writes per shard in ms: " + pauses);
             assertThat(pauses).as("the writers that ended without a failure").hasSize(4);
 

@@ -1,12 +1,14 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.api.Bytes;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,18 +35,24 @@ class QuietStartIT {
         }
         try (LocalCluster cluster = LocalCluster.builder().nodes(nodes).startAndAwaitReady()) {
             cluster.store(0).put(Bytes.utf8("key"), Bytes.utf8("value"));
-            synchronized (log) {
-                // On a busy machine, a node may start late, and the other nodes correctly log that.
-                assertThat(log.list)
-                        .filteredOn(event -> event.getLevel() == Level.INFO)
-                        .map(ILoggingEvent::getFormattedMessage)
-                        .filteredOn(line -> !line.matches(".*(in no cluster yet|not reachable|reachable again).*"))
-                        .hasSize(nodes)
-                        .allMatch(line -> line.matches("node n\\d serves at .*"));
-            }
+            // A node writes its line after it has begun to serve.
+            List<String> lines =
+                    await().atMost(Duration.ofSeconds(30)).until(() -> infoLines(log), found -> found.size() >= nodes);
+            assertThat(lines).hasSize(nodes).allMatch(line -> line.matches("node n\\d serves at .*"));
         } finally {
             before.forEach(Logger::setLevel);
             loggers.forEach(logger -> logger.detachAppender(log));
+        }
+    }
+
+    private static List<String> infoLines(ListAppender<ILoggingEvent> log) {
+        synchronized (log) {
+            // On a busy machine, a node may start late, and the other nodes correctly log that.
+            return log.list.stream()
+                    .filter(event -> event.getLevel() == Level.INFO)
+                    .map(ILoggingEvent::getFormattedMessage)
+                    .filter(line -> !line.matches(".*(in no cluster yet|not reachable|reachable again).*"))
+                    .toList();
         }
     }
 }

@@ -135,6 +135,11 @@ final class RegisterLoad implements AutoCloseable {
         Progress.await("answered operations", answered::get, more, () -> !unexpected.isEmpty());
     }
 
+    /** Waits until more than {@code count} operations have returned a result since the load began. */
+    void awaitTotal(long count) {
+        awaitProgress(count + 1 - answered.get());
+    }
+
     Duration longestCall() {
         return Duration.ofNanos(longestNanos.get());
     }

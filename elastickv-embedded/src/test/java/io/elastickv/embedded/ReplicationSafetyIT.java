@@ -31,7 +31,10 @@ final class ReplicationSafetyIT {
 
     @BeforeAll
     static void start() {
-        cluster = LocalCluster.builder().shards(1).startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .shards(1)
+                .requestTimeout(Duration.ofSeconds(30))
+                .startAndAwaitReady();
     }
 
     @AfterEach

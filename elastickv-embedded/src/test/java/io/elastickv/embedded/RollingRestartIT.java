@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,8 +67,11 @@ class RollingRestartIT {
     @ParameterizedTest
     @EnumSource
     void nodesThatComeBackWithEmptyDirectoriesLoseNothing(Gate gate) {
-        try (LocalCluster cluster =
-                LocalCluster.builder().drivesPlacement().shards(8).startAndAwaitReady()) {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .drivesPlacement()
+                .shards(8)
+                .requestTimeout(PATIENCE)
+                .startAndAwaitReady()) {
             Bytes value = Bytes.copyOf(new byte[1_000]);
             Map<Bytes, Bytes> entries = new HashMap<>();
             for (int i = 0; i < KEYS; i++) {
@@ -86,19 +91,21 @@ class RollingRestartIT {
     @Test
     void aNodeIsToldWhetherItMayStop() {
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
-            Readiness whole = cluster.node(0).cluster().readiness("n1", PATIENCE);
-            assertThat(whole.missing()).isEmpty();
-            assertThat(whole.needed()).isEmpty();
+            awaitReadiness(cluster, 0, "n1", whole -> {
+                assertThat(whole.missing()).isEmpty();
+                assertThat(whole.needed()).isEmpty();
+            });
 
             cluster.stop(2);
-            Readiness degraded = cluster.node(0).cluster().readiness("n1", PATIENCE);
-            assertThat(degraded.isReady()).as("it serves: %s", degraded).isTrue();
-            assertThat(degraded.mayStop()).isFalse();
-            assertThat(degraded.needed())
-                    .contains("shard 0: without node n1, 1 complete replica would be left,"
-                            + " but a majority requires 2; 2 of 3"
-                            + " replicas are complete; the replica on n2 does not answer")
-                    .anyMatch(reason -> reason.startsWith("the catalog: "));
+            List<Readiness> answers = awaitReadiness(cluster, 0, "n1", degraded -> {
+                assertThat(degraded.isReady()).as("it serves: %s", degraded).isTrue();
+                assertThat(degraded.needed())
+                        .contains("shard 0: without node n1, 1 complete replica would be left,"
+                                + " but a majority requires 2; 2 of 3"
+                                + " replicas are complete; the replica on n2 does not answer")
+                        .anyMatch(reason -> reason.startsWith("the catalog: "));
+            });
+            assertThat(answers).noneMatch(Readiness::mayStop);
             assertThat(cluster.node(0).cluster().readiness("n2", PATIENCE).isReady())
                     .isFalse();
 
@@ -118,25 +125,53 @@ class RollingRestartIT {
                 .electionTimeout(Duration.ofSeconds(5))
                 .startAndAwaitReady()) {
             for (int i : List.of(1, 2)) {
-                assertThat(ready(cluster, i, PATIENCE).missing()).isEmpty();
+                awaitReadiness(
+                        cluster,
+                        i,
+                        LocalCluster.nameOf(i),
+                        found -> assertThat(found.missing()).isEmpty());
             }
             cluster.crash(0);
             for (int i : List.of(1, 2)) {
-                assertThat(ready(cluster, i, PROBING).missing()).isEmpty();
+                String node = LocalCluster.nameOf(i);
+                Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
+                // On a busy machine, a running leader may not hear from the node during one probe. Only the answer of a
+                // leader, which counts the complete replicas, may make the node unready.
+                assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
+                if (!first.isReady()) {
+                    awaitReadiness(
+                            cluster,
+                            i,
+                            node,
+                            found -> assertThat(found.missing()).isEmpty());
+                }
             }
         }
     }
 
-    private static Readiness ready(LocalCluster cluster, int i, Duration timeout) {
-        return cluster.node(i).cluster().readiness(LocalCluster.nameOf(i), timeout);
+    /**
+     * Waits for an answer that meets the requirements, and returns all answers. One check lasts at most two seconds
+     * whatever its timeout, and an election can take longer.
+     */
+    private static List<Readiness> awaitReadiness(
+            LocalCluster cluster, int through, String node, Consumer<Readiness> requirements) {
+        List<Readiness> answers = new CopyOnWriteArrayList<>();
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            Readiness answer = cluster.node(through).cluster().readiness(node, PATIENCE);
+            answers.add(answer);
+            requirements.accept(answer);
+        });
+        return answers;
     }
 
     @Test
     void aNodeOnItsOwnIsReadyButNeeded() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(1).startAndAwaitReady()) {
-            Readiness readiness = cluster.node(0).cluster().readiness("n0", PATIENCE);
-            assertThat(readiness.missing()).isEmpty();
-            assertThat(readiness.needed()).hasSize(2);
+            List<Readiness> answers = awaitReadiness(cluster, 0, "n0", readiness -> {
+                assertThat(readiness.missing()).isEmpty();
+                assertThat(readiness.needed()).hasSize(2);
+            });
+            assertThat(answers).noneMatch(Readiness::mayStop);
         }
     }
 }

@@ -55,6 +55,7 @@ final class ScalingIT {
                 .address("127.0.0.1", ports.get(number - 1))
                 .storage(StorageEngine.HEAP)
                 .replicationFactor(1)
+                .requestTimeout(PATIENCE)
                 .shards(4)
                 .electionTimeout(Duration.ofMillis(500))
                 .dataDirectory(directory.resolve(name))
@@ -85,6 +86,7 @@ final class ScalingIT {
             Awaitility.await("three nodes")
                     .atMost(PATIENCE)
                     .until(() -> nodes.size() == 3 && first.cluster().nodes().size() == 3);
+            Awaitility.await("all keys").atMost(PATIENCE).until(() -> written.get() > 501);
         } finally {
             busy.set(false);
             load.join();

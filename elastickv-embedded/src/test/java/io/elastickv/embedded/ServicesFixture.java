@@ -1,10 +1,13 @@
 package io.elastickv.embedded;
 
+import static org.awaitility.Awaitility.await;
+
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.UnavailableException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +42,16 @@ abstract class ServicesFixture {
         if (cluster.isElastic()) {
             node.admin().setAutomation(Automation.REPAIRS, PATIENCE);
         }
+        cluster.running().forEach(ServicesFixture::awaitThirdVersion);
+        awaitThirdVersion(client);
+    }
+
+    /** A range query succeeds only once its node knows that the third cluster version is active. */
+    static void awaitThirdVersion(ElastickvNode through) {
+        await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .ignoreException(UnavailableException.class)
+                .until(() -> through.store().partition(b("{empty}")).count() == 0);
     }
 
     @AfterAll

@@ -20,6 +20,7 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.Watch;
+import io.elastickv.api.WatchCursor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -164,13 +165,16 @@ final class SessionsIT extends ServicesFixture {
     @Test
     void theEphemeralValuesOfANodeThatIsCutOffDisappearUnlessTheyWereReplaced() throws Exception {
         Coordination dying = cluster.node(2).coordination().withLease(Duration.ofSeconds(2));
+        Watch<Bytes, Bytes> watch = client.watch(b("{w}gone"));
+        // The cursor precedes the write, because the short lease can also end during a stall of the machine.
+        WatchCursor start = watch.now();
         EphemeralEntry entry = dying.putEphemeral(b("{w}gone"), b("v"));
         dying.putEphemeralAsync(b("{w}kept"), b("v")).get();
         BlockingQueue<Change.Kind> changes = new LinkedBlockingQueue<>();
-        Watch<Bytes, Bytes> watch = client.watch(b("{w}gone"));
-        try (Watch.Registration ignored = watch.from(watch.now()).listen(change -> changes.add(change.kind()))) {
+        try (Watch.Registration ignored = watch.from(start).listen(change -> changes.add(change.kind()))) {
             node.store().put(b("{w}kept"), b("v"));
             cluster.isolate(2);
+            assertThat(changes.take()).isEqualTo(Change.Kind.PUT);
             assertThat(changes.take()).isEqualTo(Change.Kind.DELETE);
             assertThat(entry.ended()).succeedsWithin(PATIENCE);
             assertThat(node.store().get(b("{w}kept"))).isPresent();

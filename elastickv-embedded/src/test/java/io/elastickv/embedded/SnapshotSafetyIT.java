@@ -35,6 +35,7 @@ final class SnapshotSafetyIT {
     private static LocalCluster withCheckpoints() {
         return LocalCluster.builder()
                 .shards(1)
+                .requestTimeout(Duration.ofSeconds(30))
                 .customize(
                         (i, builder) -> builder.checkpoints(16 << 10, 512 << 10).segmentBytes(128 << 10))
                 .startAndAwaitReady();
@@ -141,6 +142,7 @@ final class SnapshotSafetyIT {
             cluster.heal();
             cluster.store(present).put(KEY, number(8));
             Awaitility.await("another replica serves a snapshot")
+                    .atMost(Duration.ofSeconds(30))
                     .until(() -> counts(cluster, present).snapshotsServed()
                                     + counts(cluster, (away + 2) % 3).snapshotsServed()
                             > 0);

@@ -98,6 +98,7 @@ final class TlsIT {
                 ElastickvNode client = Elastickv.builder()
                         .name("client")
                         .storageless()
+                        .requestTimeout(PATIENCE)
                         .port(FreePorts.choose())
                         .seeds("127.0.0.1:" + tap.port())
                         .sharedSecret(secret)

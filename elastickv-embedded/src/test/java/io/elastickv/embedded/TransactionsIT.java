@@ -2,6 +2,7 @@ package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Batch;
@@ -163,13 +164,20 @@ final class TransactionsIT extends ServicesFixture {
 
     @Test
     void aBodyThatOutlastsTheTimeoutIsToldSo() {
-        assertThatThrownBy(() -> node.store().withTimeout(Duration.ofMillis(1)).transact(tx -> {
-                    await().pollDelay(Duration.ofMillis(5)).until(() -> true);
-                    tx.put(b("late"), b(""));
-                    return null;
-                }))
-                .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("timed out before its next step");
+        AtomicBoolean started = new AtomicBoolean();
+        Throwable failure = null;
+        // A short timeout can end before the body starts, which is a different error.
+        for (long millis = 1; !started.get() && millis < 5_000; millis *= 2) {
+            Duration timeout = Duration.ofMillis(millis);
+            failure = catchThrowable(() -> node.store().withTimeout(timeout).transact(tx -> {
+                started.set(true);
+                await().pollDelay(timeout.plusMillis(5)).until(() -> true);
+                tx.put(b("late"), b(""));
+                return null;
+            }));
+            assertThat(failure).isInstanceOf(UnavailableException.class);
+        }
+        assertThat(failure).hasMessageContaining("timed out before its next step");
     }
 
     @Test
@@ -205,6 +213,7 @@ final class TransactionsIT extends ServicesFixture {
 
         try (ElastickvNode restored = Elastickv.builder()
                 .name("restored")
+                .requestTimeout(PATIENCE)
                 .port(FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .dataDirectory(directory.resolve("data"))

@@ -27,7 +27,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests how requests wait at the leader for the keys of transactions. */
@@ -50,7 +49,8 @@ final class WaitQueuesIT extends ServicesFixture {
                     SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
             assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
                     .isEqualTo(new CommandResult.BatchDone(true, List.of()));
-            var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 200, TimeUnit.MILLISECONDS);
+            // After a stall of the log, the next prepare must arrive before the resolver's next pass.
+            var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 50, TimeUnit.MILLISECONDS);
         }
 
         private void prepareNextSlot() {
@@ -64,17 +64,6 @@ final class WaitQueuesIT extends ServicesFixture {
         public void close() {
             NodeInspection.send(node, new TransactionCommand.FinishSlots(id, List.of(slot), true));
             progress.shutdown();
-        }
-    }
-
-    /** A range query succeeds only once its node knows that the third cluster version is active. */
-    @BeforeEach
-    void awaitTheThirdVersion() {
-        for (ElastickvNode through : allNodes()) {
-            await().atMost(PATIENCE)
-                    .pollDelay(Duration.ZERO)
-                    .ignoreException(UnavailableException.class)
-                    .until(() -> through.store().partition(b("{empty}")).count() == 0);
         }
     }
 

@@ -72,6 +72,8 @@ final class WatchHistoryIT {
                 .requestTimeout(PATIENCE)
                 .customize((i, builder) -> builder.memoryLimit(i == 2 ? SMALL_MEMORY : 1L << 30))
                 .startAndAwaitReady()) {
+            // Earlier cluster versions cannot limit the history.
+            cluster.running().forEach(ServicesFixture::awaitThirdVersion);
             // The nodes of one JVM count each other's data, so each value counts three times.
             long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / 3 / VALUE.length();
             DistributedMap<Long, Bytes> watched = mapOf(cluster.node(0), "watched");
@@ -105,6 +107,7 @@ final class WatchHistoryIT {
                 .requestTimeout(PATIENCE)
                 .customize((i, builder) -> builder.replicationFactor(1).memoryLimit(SMALL_MEMORY))
                 .startAndAwaitReady()) {
+            cluster.running().forEach(ServicesFixture::awaitThirdVersion);
             ElastickvNode node = cluster.node(0);
             long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / VALUE.length();
             // The nodes of one JVM count each other's data. A second copy of shard 0 fits only without the history.

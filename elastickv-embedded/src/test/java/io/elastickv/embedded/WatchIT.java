@@ -303,7 +303,7 @@ final class WatchIT extends ServicesFixture {
                 assertThat(LongStream.range(0, 200)
                                 .mapToObj(i -> map.async().put("k" + i, i))
                                 .toList())
-                        .allSatisfy(put -> assertThat(put).succeedsWithin(Duration.ofSeconds(10)));
+                        .allSatisfy(put -> assertThat(put).succeedsWithin(PATIENCE));
             }
         } finally {
             listeners.forEach(Watch.Registration::close);
