@@ -78,7 +78,7 @@ final class LeaderRequests {
                         peer.name(),
                         false,
                         member || peer.voter(),
-                        member && !peer.voter() ? 0 : peer.matchIndex(),
+                        member && !peer.seated() ? 0 : peer.matchIndex(),
                         commit,
                         Duration.ofNanos(peer.silentNanos())));
             }

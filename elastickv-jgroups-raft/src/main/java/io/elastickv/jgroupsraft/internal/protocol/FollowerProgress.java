@@ -5,10 +5,17 @@ package io.elastickv.jgroupsraft.internal.protocol;
  *
  * @param name the node's raft ID
  * @param voter whether the node counts toward a majority
+ * @param seated whether the node is a voter and has stored the entry that gave it its seat
  * @param matchIndex the highest index up to which the node's log is known to equal the leader's log
  * @param active whether the node has responded within the election timeout
  * @param silentNanos the time since the node's last response
  * @param needsSnapshot whether the node needs entries that the leader has already removed from its log
  */
 public record FollowerProgress(
-        String name, boolean voter, long matchIndex, boolean active, long silentNanos, boolean needsSnapshot) {}
+        String name,
+        boolean voter,
+        boolean seated,
+        long matchIndex,
+        boolean active,
+        long silentNanos,
+        boolean needsSnapshot) {}

@@ -152,6 +152,7 @@ final class Leadership {
                 all.add(new FollowerProgress(
                         identity.name(),
                         peer.isVoter(),
+                        peer.isSeated(),
                         peer.match(),
                         peer.isActive(),
                         peer.silentNanos(),
@@ -162,7 +163,7 @@ final class Leadership {
             if (!name.equals(node.self.name())
                     && all.stream().noneMatch(known -> known.name().equals(name))) {
                 long silentNanos = node.now() - lastHeardAt.getOrDefault(name, startedAt);
-                all.add(new FollowerProgress(name, true, 0, false, silentNanos, false));
+                all.add(new FollowerProgress(name, true, false, 0, false, silentNanos, false));
             }
         }
         return List.copyOf(all);

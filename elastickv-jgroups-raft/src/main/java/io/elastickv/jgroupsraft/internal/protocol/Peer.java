@@ -64,6 +64,13 @@ final class Peer {
         return identity != null && log.members().hasSeat(identity);
     }
 
+    /** Returns whether the node is a voter and knows it. The leader counts a new seat before the node has stored it. */
+    boolean isSeated() {
+        return identity != null
+                && isVoter()
+                && log.membersAt(Math.max(match, log.base())).hasSeat(identity);
+    }
+
     long silentNanos() {
         return node.now() - heardAt;
     }

@@ -61,6 +61,24 @@ class SeatsTest {
     }
 
     @Test
+    void aReturnedMemberIsSeatedOnlyAfterItHasConfirmedItsSeat() {
+        SteppedGroup group = SteppedGroup.started("a", "b", "c");
+        Node leader = group.node("a");
+        group.stop("b");
+        Node empty = group.start("b");
+        group.filter =
+                (from, to, body) -> from.name.equals("b") && empty.raft.status().voter();
+        group.runUntil(() -> empty.raft.status().voter());
+        assertThat(leader.raft.followers())
+                .filteredOn(follower -> follower.name().equals("b"))
+                .singleElement()
+                .matches(follower -> follower.voter() && !follower.seated());
+
+        group.filter = (from, to, body) -> false;
+        group.runUntil(() -> leader.raft.followers().stream().allMatch(FollowerProgress::seated));
+    }
+
+    @Test
     void aSecondProcessWithTheSameRaftIdStaysALearner() {
         SteppedGroup group = SteppedGroup.started("a", "b", "c");
         Members before = group.node("a").raft.status().members();
