@@ -61,7 +61,11 @@ final class BackupBetweenEnginesIT {
     }
 
     private static LocalCluster.Builder builtIn() {
-        return LocalCluster.builder().engine(TestEngine.BUILT_IN).nodes(1).shards(3);
+        return LocalCluster.builder()
+                .engine(TestEngine.BUILT_IN)
+                .nodes(1)
+                .shards(3)
+                .requestTimeout(PATIENCE);
     }
 
     private static LocalCluster behind(LocalCluster.Builder builder, int days) {
@@ -127,8 +131,12 @@ final class BackupBetweenEnginesIT {
     }
 
     private static Elastickv builder(Path data, boolean jgroups) {
-        Elastickv builder =
-                Elastickv.builder().name("a").port(FreePorts.choose()).shards(1).dataDirectory(data);
+        Elastickv builder = Elastickv.builder()
+                .name("a")
+                .port(FreePorts.choose())
+                .shards(1)
+                .requestTimeout(PATIENCE)
+                .dataDirectory(data);
         return jgroups ? builder.replication(JGroupsRaft.members("a")) : builder;
     }
 }

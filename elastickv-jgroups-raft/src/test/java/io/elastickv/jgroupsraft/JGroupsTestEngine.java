@@ -13,7 +13,7 @@ public final class JGroupsTestEngine implements TestEngine {
 
     /** Returns a builder for a cluster on jgroups-raft. All nodes of the cluster are founding members. */
     public static LocalCluster.Builder cluster() {
-        return LocalCluster.builder().engine(new JGroupsTestEngine());
+        return LocalCluster.builder().engine(new JGroupsTestEngine()).requestTimeout(NamedNodes.PATIENCE);
     }
 
     @Override

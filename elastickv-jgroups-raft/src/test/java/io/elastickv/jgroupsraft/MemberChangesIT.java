@@ -54,6 +54,7 @@ class MemberChangesIT {
                 for (String name : List.of("b", "c", "d")) {
                     ElastickvNode learner = nodes.start(name, "a");
                     learner.awaitReady(PATIENCE);
+                    nodes.awaitContact("e", name); // Otherwise, the event would lack the address.
                     learner.admin().addReplica(0, name, PATIENCE);
                     awaitMoreWrites(acknowledged, load);
                 }
@@ -136,12 +137,15 @@ class MemberChangesIT {
             nodes.stop("c");
             await().until(() -> a.cluster().nodes().get(2).state() == NodeInfo.State.DOWN);
 
-            assertThatThrownBy(() -> a.admin().addReplica(0, "x", BRIEF))
-                    .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("node x is not running");
-            assertThatThrownBy(() -> a.admin().removeReplica(0, "b", BRIEF))
-                    .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("[a, c] would have no majority");
+            // The error gives the leader's reason only if the leader has answered within the short timeout.
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> a.admin().addReplica(0, "x", BRIEF))
+                            .isInstanceOf(UnavailableException.class)
+                            .hasMessageContaining("node x is not running"));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> a.admin().removeReplica(0, "b", BRIEF))
+                            .isInstanceOf(UnavailableException.class)
+                            .hasMessageContaining("[a, c] would have no majority"));
             assertThatThrownBy(() -> a.admin().addReplica(0, "b", PATIENCE))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("already");

@@ -1,8 +1,10 @@
 package io.elastickv.jgroupsraft;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;
@@ -82,6 +84,15 @@ final class NamedNodes implements AutoCloseable {
         return await().atMost(PATIENCE)
                 .until(() -> get(name).cluster().shardOfSlot(0).leader(), Optional::isPresent)
                 .orElseThrow();
+    }
+
+    /** Waits until {@code observer} is in contact with the other nodes, which may happen after they are ready. */
+    void awaitContact(String observer, String... others) {
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(get(observer).cluster().nodes())
+                        .filteredOn(node -> node.state() == NodeInfo.State.UP)
+                        .extracting(NodeInfo::name)
+                        .contains(others));
     }
 
     void stop(String name) {

@@ -105,6 +105,7 @@ class NodeLifecycleIT {
             assertThat(a.store().get(KEY)).isPresent();
             assertThat(a.cluster().clusterId())
                     .isEqualTo(nodes.get("b").cluster().clusterId());
+            nodes.awaitContact("a", "b");
             await().atMost(PATIENCE)
                     .until(() -> a.cluster().readiness("b", PATIENCE).mayStop());
         }
@@ -163,6 +164,7 @@ class NodeLifecycleIT {
             await().atMost(PATIENCE)
                     .until(() ->
                             nodes.get("a").cluster().readiness("a", PATIENCE).mayStop());
+            nodes.awaitContact("a", "b", "c");
             JGroupsRaftNode leader = (JGroupsRaftNode) nodes.get("a");
             long term = leader.raft().status().term();
 

@@ -46,6 +46,7 @@ class NodeStatusIT {
                         .name("client")
                         .seeds(cluster.seeds())
                         .storageless()
+                        .requestTimeout(PATIENCE)
                         .replication(JGroupsRaft.members("n0"))
                         .start()) {
             client.awaitReady(PATIENCE);

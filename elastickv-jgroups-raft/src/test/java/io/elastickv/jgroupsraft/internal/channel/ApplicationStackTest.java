@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
@@ -83,6 +84,10 @@ class ApplicationStackTest {
         JChannel withoutStore = channel(0, "<FORK/>").connect("application");
         JChannel first = channel(1, "<FORK/>").connect("application");
         JChannel second = channel(2, "<FORK/>").connect("application");
+        // After a slow discovery, the channels start in separate views and merge later.
+        eventually()
+                .until(() -> Stream.of(withoutStore, first, second)
+                        .allMatch(each -> each.getView().size() == 3));
         Endpoint a = start("a", first);
         Endpoint b = start("b", second);
         awaitTogether(a, b);

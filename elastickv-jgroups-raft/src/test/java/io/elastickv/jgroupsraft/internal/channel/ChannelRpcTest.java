@@ -27,11 +27,15 @@ import org.jgroups.protocols.UNICAST3;
 import org.jgroups.raft.util.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests RPCs and Raft messages between three nodes on the default stack. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ChannelRpcTest {
     private static final byte[] HELLO = {1, 2, 3};
 
@@ -174,7 +178,9 @@ class ChannelRpcTest {
         assertThat(b.top.view.getMembers()).isEqualTo(c.top.view.getMembers()).contains(a.top.getAddress());
     }
 
+    /** Runs last, because the nodes suspect each other afterwards, and the view may change a moment later. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void callsSurviveTheLossOfAllConnections() {
         PeerTcp transport = (PeerTcp) a.channel.jgroups().getProtocolStack().getTransport();
         transport.clearConnections(false);
