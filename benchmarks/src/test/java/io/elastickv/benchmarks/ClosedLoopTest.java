@@ -57,6 +57,8 @@ class ClosedLoopTest {
 
     @Test
     void keepsToTheRateAndMeasuresFromWhenAnOperationWasDue() throws Exception {
+        // The first operation holds up the loop, which could otherwise finish before the measurement begins.
+        CompletableFuture<Long> first = new CompletableFuture<>();
         long before = System.nanoTime();
         ClosedLoop loop = new ClosedLoop(
                 index -> {
@@ -64,12 +66,13 @@ class ClosedLoopTest {
                     while (index == 50 && System.nanoTime() < until) {
                         Thread.onSpinWait();
                     }
-                    return CompletableFuture.completedFuture(index);
+                    return index == 0 ? first : CompletableFuture.completedFuture(index);
                 },
                 1,
                 100,
                 1000);
         loop.measure();
+        first.complete(0L);
         assertThat(loop.awaitEnd(10, TimeUnit.SECONDS)).isTrue();
         assertThat(System.nanoTime() - before).isGreaterThanOrEqualTo(99_000_000);
         assertThat(loop.takeLatencyMicros().getCountBetweenValues(20_000, 10_000_000))

@@ -1,6 +1,7 @@
 package io.elastickv.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,13 +15,27 @@ import java.util.Objects;
 final class RecordedReplies {
 
     /** A sequence of commands that starts with an empty store. */
-    record Block(String name, List<Exchange> exchanges) {}
+    record Block(String name, List<Exchange> exchanges) {
+
+        /** Sends the commands, and checks that the replies are the recorded ones. */
+        void replay(RawClient client) throws IOException {
+            long startNanos = System.nanoTime();
+            for (Exchange exchange : exchanges) {
+                String actual = client.inline(exchange.command());
+                // Redis rounds a time to live to the nearest second.
+                long elapsedSeconds = Math.round((System.nanoTime() - startNanos) / 1e9);
+                assertThat(exchange.comparable(actual, elapsedSeconds))
+                        .as("%s: %s", name, exchange.command())
+                        .isEqualTo(exchange.reply());
+            }
+        }
+    }
 
     /** A command and its expected reply in normalized form. */
     record Exchange(char mode, String command, String reply) {
 
         /** Normalizes a reply by removing the parts that may legitimately differ. */
-        String comparable(String actual) {
+        String comparable(String actual, long elapsedSeconds) {
             return switch (mode) {
                 case '!' -> actual.replaceAll("\\d+", "9");
                 case '^' -> {
@@ -28,8 +43,24 @@ final class RecordedReplies {
                     Arrays.sort(lines);
                     yield String.join("\n", lines);
                 }
+                case '~' -> withRecordedTimes(actual, elapsedSeconds);
                 default -> actual;
             };
+        }
+
+        /** Replaces each time to live with the recorded one if the elapsed time explains the difference. */
+        private String withRecordedTimes(String actual, long elapsedSeconds) {
+            String[] recorded = reply.split("\r\n", -1);
+            String[] lines = actual.split("\r\n", -1);
+            for (int i = 0; i < Math.min(lines.length, recorded.length); i++) {
+                if (recorded[i].matches(":\\d{2,4}") && lines[i].matches(":\\d{1,4}")) {
+                    long decrease = Long.parseLong(recorded[i].substring(1)) - Long.parseLong(lines[i].substring(1));
+                    if (decrease > 0 && decrease <= elapsedSeconds) {
+                        lines[i] = recorded[i];
+                    }
+                }
+            }
+            return String.join("\r\n", lines);
         }
     }
 

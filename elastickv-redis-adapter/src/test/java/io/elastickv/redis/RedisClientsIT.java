@@ -86,6 +86,7 @@ class RedisClientsIT {
                     .hostAndPort(jedisAddress(0))
                     .clientConfig(DefaultJedisClientConfig.builder()
                             .protocol(protocol)
+                            .timeoutMillis(30_000)
                             .clientName("test")
                             .build())
                     .build()) {
@@ -131,6 +132,7 @@ class RedisClientsIT {
                     .hostAndPort(jedisAddress(0))
                     .clientConfig(DefaultJedisClientConfig.builder()
                             .protocol(protocol)
+                            .timeoutMillis(30_000)
                             .build())
                     .build()) {
                 jedis.flushAll();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ElastickvNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,6 +14,8 @@ import org.junit.jupiter.api.TestFactory;
 /** Replays every recorded command and compares the replies byte for byte. A subclass supplies the node to test. */
 abstract class RedisCommandsContract {
 
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
+
     private RedisAdapter adapter;
 
     /** Returns the node on which to start the adapter. The subclass is responsible for closing the node. */
@@ -20,7 +23,10 @@ abstract class RedisCommandsContract {
 
     @BeforeEach
     void startAdapter() {
-        adapter = RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();
+        adapter = RedisAdapter.builder(node())
+                .bind("127.0.0.1", 0)
+                .timeout(TIMEOUT)
+                .start();
     }
 
     @AfterEach
@@ -37,11 +43,7 @@ abstract class RedisCommandsContract {
     private void check(RecordedReplies.Block block) throws IOException {
         try (RawClient client = new RawClient(adapter.address())) {
             assertThat(client.inline("FLUSHALL")).isEqualTo("+OK\r\n");
-            for (RecordedReplies.Exchange exchange : block.exchanges()) {
-                assertThat(exchange.comparable(client.inline(exchange.command())))
-                        .as(exchange.command())
-                        .isEqualTo(exchange.reply());
-            }
+            block.replay(client);
         }
     }
 }

@@ -154,15 +154,18 @@ class RedisDifferentialIT {
                 RawClient expected = connect(port);
                 RawClient actual = new RawClient(adapter.address())) {
             List<String> last = new ArrayList<>();
+            long longestGapNanos = 0;
             for (int i = 0; i < COMMANDS; i++) {
                 String[] command = commands.next(random, i);
                 last.add(String.join(" ", command));
                 if (last.size() > 12) {
                     last.remove(0);
                 }
+                long startNanos = System.nanoTime();
                 String want = expected.command(command);
                 String got = actual.command(command);
-                assertThat(same(command, want, got))
+                longestGapNanos = Math.max(longestGapNanos, System.nanoTime() - startNanos);
+                assertThat(same(command, want, got, 1 + longestGapNanos / 1_000_000_000))
                         .as("seed %d, command %d: %s%nredis   %s%nadapter %s", seed, i, last, want, got)
                         .isTrue();
             }
@@ -188,11 +191,7 @@ class RedisDifferentialIT {
                 }
                 admin.inline("FLUSHALL");
                 try (RawClient client = new RawClient(port)) {
-                    for (RecordedReplies.Exchange exchange : block.exchanges()) {
-                        assertThat(exchange.comparable(client.inline(exchange.command())))
-                                .as(block.name() + ": " + exchange.command())
-                                .isEqualTo(exchange.reply());
-                    }
+                    block.replay(client);
                 }
             }
         } finally {
@@ -213,7 +212,7 @@ class RedisDifferentialIT {
     }
 
     /** Compares two replies, allowing for the seconds that may pass between the two requests. */
-    private static boolean same(String[] command, String want, String got) {
+    private static boolean same(String[] command, String want, String got, long gapSeconds) {
         if (want.equals(got)) {
             return true;
         }
@@ -221,7 +220,7 @@ class RedisDifferentialIT {
         return time
                 && Math.abs(Long.parseLong(want.substring(1).trim())
                                 - Long.parseLong(got.substring(1).trim()))
-                        <= 1;
+                        <= gapSeconds;
     }
 
     private static String[] fill(String template, Random random) {

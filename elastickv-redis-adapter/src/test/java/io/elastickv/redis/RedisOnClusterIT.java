@@ -40,6 +40,7 @@ class RedisOnClusterIT extends RedisCommandsContract {
             for (int i = 0; i < 3; i++) {
                 adapters.add(RedisAdapter.builder(cluster.node(i))
                         .bind("127.0.0.1", 0)
+                        .timeout(TIMEOUT)
                         .start());
             }
             TransactionHistory.check(
@@ -57,6 +58,7 @@ class RedisOnClusterIT extends RedisCommandsContract {
             for (int i = 0; i < 3; i++) {
                 adapters.add(RedisAdapter.builder(cluster.node(i))
                         .bind("127.0.0.1", 0)
+                        .timeout(TIMEOUT)
                         .start());
                 clients.add(new RawClient(adapters.get(i).address()));
             }

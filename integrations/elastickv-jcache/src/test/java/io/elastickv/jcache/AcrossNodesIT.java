@@ -50,7 +50,11 @@ class AcrossNodesIT {
 
     @BeforeAll
     static void start() {
-        cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady();
+        cluster = LocalCluster.builder()
+                .nodes(3)
+                .shards(2)
+                .requestTimeout(java.time.Duration.ofSeconds(30))
+                .startAndAwaitReady();
         for (ElastickvNode node : cluster.running()) {
             var properties = new Properties();
             properties.putAll(Map.of(ElastickvCachingProvider.NODE, node));

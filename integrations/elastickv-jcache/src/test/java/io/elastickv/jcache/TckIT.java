@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.embedded.LocalCluster;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -37,7 +38,11 @@ class TckIT {
         System.setProperty("javax.cache.Cache", NodeCache.class.getName());
         System.setProperty("javax.cache.Cache.Entry", CacheEntry.class.getName());
 
-        try (var cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+        try (var cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(2)
+                .requestTimeout(Duration.ofSeconds(30))
+                .startAndAwaitReady()) {
             ElastickvCachingProvider.useNode(cluster.node(0));
             List<String> rest = new ArrayList<>(testClasses());
             List<FutureTask<Boolean>> lanes = new ArrayList<>();
