@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,6 +83,7 @@ final class CutTaker {
     private final LeaderCalls calls;
     private final Supplier<List<ShardRoute>> present;
     private final Bytes prefix;
+    private final LongSupplier nanoTime;
     private final Pause pause;
     private final long startMillis;
     private String problem = "";
@@ -106,12 +108,20 @@ final class CutTaker {
      * @param present supplies all shards that this node knows; called before each attempt
      * @param prefix the prefix of the keys to export
      * @param startMillis the wall-clock time at which the export started; shards prefer earlier exports
+     * @param nanoTime the monotonic clock to which the deadlines refer
      */
-    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, long startMillis, Pause pause) {
+    CutTaker(
+            LeaderCalls calls,
+            Supplier<List<ShardRoute>> present,
+            Bytes prefix,
+            long startMillis,
+            LongSupplier nanoTime,
+            Pause pause) {
         this.startMillis = Math.max(0, startMillis);
         this.prefix = prefix;
         this.calls = calls;
         this.present = present;
+        this.nanoTime = nanoTime;
         this.pause = pause;
     }
 
@@ -125,8 +135,8 @@ final class CutTaker {
      */
     Cut take(long leadersDeadlineNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
         leadersNanos = leadersDeadlineNanos;
-        leaderWaitNanos = leadersDeadlineNanos - System.nanoTime();
-        lateNanos = deadlineNanos - (deadlineNanos - System.nanoTime()) / 4;
+        leaderWaitNanos = leadersDeadlineNanos - nanoTime.getAsLong();
+        lateNanos = deadlineNanos - (deadlineNanos - nanoTime.getAsLong()) / 4;
         long freezeMillis = FIRST_FREEZE_MILLIS;
         for (int failures = 0; failures < ATTEMPTS; ) {
             Cut cut = attemptInTurn(freezeMillis, deadlineNanos);
@@ -137,7 +147,7 @@ final class CutTaker {
             if (!hasCollided()) {
                 failures++;
                 freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
-            } else if (System.nanoTime() - deadlineNanos >= 0) {
+            } else if (nanoTime.getAsLong() - deadlineNanos >= 0) {
                 throw new ExportFailedException("other exports were in progress until the timeout: " + problem);
             }
             // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
@@ -200,10 +210,10 @@ final class CutTaker {
                     endPrepared(export);
                     return cut;
                 }
-                if (System.nanoTime() - deadlineNanos < 0) {
+                if (nanoTime.getAsLong() - deadlineNanos < 0) {
                     pause.millis(PAUSE_MILLIS);
                 }
-                if (deadlineNanos - System.nanoTime() < PAUSE_MILLIS * 1_000_000) {
+                if (deadlineNanos - nanoTime.getAsLong() < PAUSE_MILLIS * 1_000_000) {
                     throw new ExportFailedException("the timeout expired while earlier snapshots and backups were"
                             + " being taken; use a longer timeout, or take fewer snapshots at the same time");
                 }
@@ -229,7 +239,7 @@ final class CutTaker {
             Map<ShardRoute, String> leaders = new LinkedHashMap<>();
             List<String> missing = new ArrayList<>();
             boolean onlyBusy = true;
-            long rank = System.nanoTime() - lateNanos < 0 ? startMillis : Long.MAX_VALUE;
+            long rank = nanoTime.getAsLong() - lateNanos < 0 ? startMillis : Long.MAX_VALUE;
             for (ShardRoute shard : present.get()) {
                 String leader = shard.leader();
                 if (leader == null) {
@@ -258,19 +268,19 @@ final class CutTaker {
                 }
             }
             if (onlyBusy) {
-                long nowNanos = System.nanoTime();
+                long nowNanos = nanoTime.getAsLong();
                 leadersNanos = nowNanos + Math.min(leaderWaitNanos, deadlineNanos - nowNanos);
             }
             if (missing.isEmpty()) {
                 return leaders;
             }
-            if (wasOnlyBusy && System.nanoTime() - deadlineNanos >= 0) {
+            if (wasOnlyBusy && nanoTime.getAsLong() - deadlineNanos >= 0) {
                 // The deadline may have cut off the last requests, so the previous round names the real cause.
                 throw new ExportFailedException(problem);
             }
             wasOnlyBusy = onlyBusy;
             problem = String.join("; ", missing);
-            if (System.nanoTime() - (onlyBusy ? deadlineNanos : leadersNanos) >= 0) {
+            if (nanoTime.getAsLong() - (onlyBusy ? deadlineNanos : leadersNanos) >= 0) {
                 throw new ExportFailedException(
                         (onlyBusy ? "" : "not every shard has a leader with a majority: ") + problem);
             }
@@ -285,8 +295,8 @@ final class CutTaker {
         }
     }
 
-    private static long remaining(long deadlineNanos) {
-        return Math.max(1, Math.min(CALL_NANOS, deadlineNanos - System.nanoTime()));
+    private long remaining(long deadlineNanos) {
+        return Math.max(1, Math.min(CALL_NANOS, deadlineNanos - nanoTime.getAsLong()));
     }
 
     private @Nullable Cut attempt(long export, Map<ShardRoute, String> leaders, long freezeMillis)

@@ -95,7 +95,7 @@ final class Exporter {
         try {
             for (int attempt = 1; attempt <= ATTEMPTS && nanoTime.getAsLong() - deadlineNanos < 0; attempt++) {
                 long cutNanos = Math.min(CUT_NANOS, deadlineNanos - nanoTime.getAsLong());
-                Cut cut = new CutTaker(calls, shards, prefix, startMillis, pause)
+                Cut cut = new CutTaker(calls, shards, prefix, startMillis, nanoTime, pause)
                         .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
                     BackupInfo written = fetch(cut, target, clusterId, deadlineNanos);

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.SlotRange;
@@ -34,6 +33,7 @@ class CutTakerTest {
     private final List<String> asked = new ArrayList<>();
     private final Set<Long> turns = new HashSet<>();
     private long paused;
+    private long silentNanos;
     private Leaders leaders = (node, method, request) -> granted(request);
 
     private interface Leaders {
@@ -88,6 +88,11 @@ class CutTakerTest {
         }
     }
 
+    /** Returns the simulated time, which passes only during pauses and while a leader is silent. */
+    private long nanoTime() {
+        return paused * 1_000_000 + silentNanos;
+    }
+
     private Cut take() throws Exception {
         return take(30 * SECOND, 30 * SECOND);
     }
@@ -98,12 +103,13 @@ class CutTakerTest {
     }
 
     private Cut take(long leadersTimeoutNanos, long timeoutNanos) throws Exception {
-        long now = System.nanoTime();
+        long now = nanoTime();
         return new CutTaker(
                         new LeaderCalls(this::call),
                         () -> List.copyOf(shards),
                         Bytes.empty(),
                         1,
+                        this::nanoTime,
                         millis -> paused += millis)
                 .take(now + leadersTimeoutNanos, now + timeoutNanos);
     }
@@ -154,8 +160,8 @@ class CutTakerTest {
 
     @Test
     void aLeaderThatWritesACheckpointIsWaitedForLongerThanOneThatIsMissing() throws Exception {
-        long until = System.nanoTime() + SECOND / 4;
-        leaders = (node, method, request) -> request.shard() == 1 && System.nanoTime() - until < 0
+        long until = nanoTime() + SECOND / 4;
+        leaders = (node, method, request) -> request.shard() == 1 && nanoTime() - until < 0
                 ? BackupProtocol.encode(new Refusal(1, "n1", "a checkpoint is being written"))
                 : granted(request);
         assertThat(take(SECOND / 5, 30 * SECOND).parts()).hasSize(3);
@@ -232,12 +238,12 @@ class CutTakerTest {
 
     @Test
     void requestsThatTheDeadlineCutsOffAreNotBlamedOnTheLeaders() {
-        long pastDeadline = System.nanoTime() + 2 * SECOND;
+
         leaders = (node, method, request) -> {
             if (paused == 0) {
                 return BackupProtocol.encode(new Refusal(1, node, "an earlier backup or scan is using the shard"));
             }
-            await().until(() -> System.nanoTime() - pastDeadline >= 0);
+            silentNanos += 2 * SECOND;
             return null;
         };
         assertThatThrownBy(this::takeBriefly)
