@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -178,14 +179,21 @@ final class LargeSlotMergeIT {
             for (int number = 0; number < 20; number++) {
                 sendPart(node, 1, number);
             }
-            assertThat(replica(node, 0).partialCopy().parts()).isEqualTo(20);
+            awaitCopy(node, copy -> copy.parts() == 20);
             // Both attempts belong to the same Raft term, and therefore to the same sender.
             sendPart(node, 2, 0);
-            assertThat(replica(node, 0).partialCopy().id().attempt()).isEqualTo(2);
+            awaitCopy(node, copy -> copy.id().attempt() == 2);
         }
     }
 
-    /** Sends a part with one entry to shard 0, and waits for the response. */
+    /** Waits for less than the minute after which an unfinished copy is discarded. */
+    private static void awaitCopy(EmbeddedNode node, Predicate<PartialCopy> expected) {
+        Awaitility.await()
+                .atMost(SplitCluster.PATIENCE)
+                .until(() -> replica(node, 0).partialCopy(), copy -> copy != null && expected.test(copy));
+    }
+
+    /** Sends a part with one entry to shard 0, and waits up to a second for the response. */
     private static void sendPart(EmbeddedNode node, long attempt, int number) {
         MergeChunk.Entry entry = new MergeChunk.Entry(key(number).toByteArray(), new StoredValue(new byte[1], 1, 0));
         Command part = new OwnershipCommand.CopyPart(

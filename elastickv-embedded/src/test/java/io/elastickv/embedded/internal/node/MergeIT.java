@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.node.SplitCluster.assertCounts;
 import static io.elastickv.embedded.internal.node.SplitCluster.deadline;
 import static io.elastickv.embedded.internal.node.SplitCluster.leader;
 import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
+import static io.elastickv.embedded.internal.node.SplitCluster.owned;
 import static io.elastickv.embedded.internal.node.SplitCluster.split;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,18 +43,6 @@ final class MergeIT {
                             .isNotEqualTo(State.REFUSED);
                     return changed != null && changed.isDone();
                 });
-    }
-
-    private static Owned owned(LocalCluster cluster, int shard) {
-        return Awaitility.await("what shard " + shard + " owns")
-                .atMost(PATIENCE)
-                .pollInterval(Duration.ofMillis(5))
-                .until(
-                        () -> {
-                            EmbeddedNode leader = leader(cluster, shard);
-                            return leader.control().ownership(leader.name(), shard, deadline());
-                        },
-                        found -> found != null);
     }
 
     private static void give(LocalCluster cluster, int right, int left, long epoch, int last) {
@@ -116,9 +105,11 @@ final class MergeIT {
             load.awaitProgress(300);
             long epoch = 1;
             for (int last : List.of(9000, 12000, 16383)) {
-                EmbeddedNode leader = leader(cluster, 1);
                 int first = owned(cluster, 1).slots().get(0).first();
-                until("it is measured", () -> leader.control().measure(leader.name(), 1, first, deadline()));
+                until("it is measured", () -> {
+                    EmbeddedNode leader = leader(cluster, 1);
+                    return leader.control().measure(leader.name(), 1, first, deadline());
+                });
                 give(cluster, 1, 0, ++epoch, last);
                 absorb(cluster, 1, 0);
                 load.awaitProgress(100);
@@ -198,7 +189,11 @@ final class MergeIT {
     /** The callers use the store of any node, which finds the current owner automatically. */
     @Test
     void callersGoOnWhileSlotsMove() throws InterruptedException {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .nodes(4)
+                .shards(2)
+                .requestTimeout(PATIENCE)
+                .startAndAwaitReady()) {
             AtomicLong done = new AtomicLong();
             AtomicBoolean stop = new AtomicBoolean();
             AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -230,7 +225,7 @@ final class MergeIT {
             awaitMore(done, failure);
             stop.set(true);
             for (Thread caller : callers) {
-                caller.join(10_000);
+                caller.join();
             }
             assertThat(failure.get()).isNull();
             long sum = 0;

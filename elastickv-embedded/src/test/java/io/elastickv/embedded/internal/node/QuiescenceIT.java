@@ -24,8 +24,11 @@ class QuiescenceIT {
     private static final Duration ELECTION = Duration.ofMillis(500);
     private static final Bytes KEY = Bytes.utf8("key");
 
-    private final LocalCluster cluster =
-            LocalCluster.builder().shards(1).electionTimeout(ELECTION).startAndAwaitReady();
+    private final LocalCluster cluster = LocalCluster.builder()
+            .shards(1)
+            .electionTimeout(ELECTION)
+            .requestTimeout(PATIENCE)
+            .startAndAwaitReady();
     private int leader;
     private int follower;
 
@@ -71,7 +74,6 @@ class QuiescenceIT {
     void aLeaderThatEndsWhileItsNodeGoesOnIsReplaced() {
         ShardHost host = nodes(cluster).get(leader).hosts().get(0);
         CompletableFuture.runAsync(host.group()::close, host.loop()).join();
-        assertThat(cluster.store(follower).withTimeout(PATIENCE).increment(KEY, 1))
-                .isEqualTo(2);
+        assertThat(cluster.store(follower).increment(KEY, 1)).isEqualTo(2);
     }
 }

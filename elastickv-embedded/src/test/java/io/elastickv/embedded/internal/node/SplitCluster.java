@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.core.Role;
 import java.time.Duration;
@@ -52,6 +53,19 @@ public final class SplitCluster {
 
     public static long deadline() {
         return System.nanoTime() + 1_000_000_000L;
+    }
+
+    /** Reads the slots of a shard from its current leader, and repeats the request until a leader answers. */
+    static Owned owned(LocalCluster cluster, int shard) {
+        return Awaitility.await("what shard " + shard + " owns")
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(5))
+                .until(
+                        () -> {
+                            EmbeddedNode leader = leader(cluster, shard);
+                            return leader.control().ownership(leader.name(), shard, deadline());
+                        },
+                        found -> found != null);
     }
 
     /** Repeats the split request until it succeeds. */

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.node;
 
 import static io.elastickv.embedded.internal.node.SplitCluster.assertCounts;
 import static io.elastickv.embedded.internal.node.SplitCluster.awaitSafe;
-import static io.elastickv.embedded.internal.node.SplitCluster.deadline;
 import static io.elastickv.embedded.internal.node.SplitCluster.leader;
 import static io.elastickv.embedded.internal.node.SplitCluster.node;
 import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
@@ -42,12 +41,10 @@ final class SplitIT {
             Map<String, AtomicLong> counts = load.stop();
             awaitSafe(cluster, 0, 1, 2, 3, 4);
             assertCounts(cluster, counts);
-            EmbeddedNode leader = leader(cluster, 2);
-            assertThat(node(cluster, 0).control().ownership(leader.name(), 2, deadline()))
-                    .satisfies(owned -> {
-                        assertThat(owned.epoch()).isEqualTo(4);
-                        assertThat(owned.slots()).containsExactly(new SlotRange(12288, 16382));
-                    });
+            assertThat(SplitCluster.owned(cluster, 2)).satisfies(owned -> {
+                assertThat(owned.epoch()).isEqualTo(4);
+                assertThat(owned.slots()).containsExactly(new SlotRange(12288, 16382));
+            });
             for (int i = 0; i < 3; i++) {
                 cluster.crash(i);
             }
@@ -153,7 +150,12 @@ final class SplitIT {
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
             // One snapshot for each shard, plus one for the catalog if the catalog changed meanwhile.
-            assertThat(node(cluster, away).checkpointCounts().installed()).isBetween(2L, 3L);
+            Awaitility.await()
+                    .atMost(SplitCluster.PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .untilAsserted(() -> assertThat(
+                                    node(cluster, away).checkpointCounts().installed())
+                            .isBetween(2L, 3L));
             for (int i = 0; i < 3; i++) {
                 cluster.crash(i);
             }

@@ -40,6 +40,8 @@ final class KeyLockGrantTest {
         store = node.store.direct();
         node.store.blocking().put(KEY, Bytes.utf8("0"));
         leader = node.router.endpoint(SLOT < 8192 ? 0 : 1);
+        // A leader takes the locks away from a transaction that is idle for too long.
+        node.clock.freeze();
     }
 
     @AfterEach

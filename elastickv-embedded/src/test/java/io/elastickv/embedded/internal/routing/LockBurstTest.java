@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.EphemeralEntry;
 import io.elastickv.api.Grant;
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,20 +100,21 @@ final class LockBurstTest {
     void aRequestWithoutATimeLimitOutlastsTheRequestTimeoutWhileTheShardMakesProgress() {
         Coordination coordination =
                 coordination(node.store.withTimeout(Duration.ofSeconds(2))).withLease(Duration.ofHours(1));
-        slowDownShard();
+        chargeEachCommand(Duration.ofMillis(2));
+        stallShard();
         List<CompletableFuture<Grant>> grants = IntStream.range(0, 3_000)
                 .mapToObj(i -> coordination.mutex("{a}" + i).acquireAsync())
                 .toList();
+        resumed.complete(true);
 
         assertThat(grants.stream().map(CompletableFuture::join)).allMatch(Grant::isHeld);
     }
 
-    /** Keeps the event loop busy for a part of each iteration, until the test ends. */
-    private void slowDownShard() {
-        node.loop.execute(() -> node.loop.addTicker(nowNanos -> {
-            if (!resumed.isDone()) {
-                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-            }
-        }));
+    /** Lets time pass only when the shard applies commands, so that a busy machine cannot cause a timeout. */
+    private void chargeEachCommand(Duration cost) {
+        var shard =
+                node.router.endpoint(KeySlot.of(Bytes.utf8("a")) < 8192 ? 0 : 1).group();
+        long first = shard.status().appliedIndex();
+        node.clock.follow(() -> (shard.status().appliedIndex() - first) * cost.toNanos());
     }
 }

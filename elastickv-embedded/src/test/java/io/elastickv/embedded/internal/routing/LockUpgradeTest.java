@@ -86,6 +86,9 @@ final class LockUpgradeTest {
 
     @Test
     void aLockFromBeforeTheActivationCanBeForcedOpen() throws Exception {
+        node.store.blocking().size(); // Waits until both shards have a leader.
+        node.store.blocking().put(Bytes.utf8("job"), Bytes.utf8("opens the client session"));
+        node.clock.freeze(); // The short lease makes the holder notice the release soon, but must not expire.
         Grant old = coordination(node.store)
                 .withLease(Duration.ofSeconds(2))
                 .mutex("job")

@@ -10,10 +10,10 @@ import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.raft.ClockedLoops;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.FakeSnapshots;
 import io.elastickv.embedded.internal.raft.GroupListener;
-import io.elastickv.embedded.internal.raft.NoNetwork;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.StartingPoint;
 import io.elastickv.embedded.internal.raft.StateMachine;
@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 /** A store over two shards of one voter each, with everything real but the network, which there is none of. */
 final class StoreFixture implements AutoCloseable {
 
+    final ControllableClock clock = new ControllableClock();
     final NodeLog log;
     final EventLoop loop;
     final Router router;
@@ -68,7 +69,7 @@ final class StoreFixture implements AutoCloseable {
 
     StoreFixture(Path directory) {
         log = NodeLog.open(NodeLogOptions.of(directory, "n1").withDurability(Durability.MEMORY));
-        loop = new EventLoop("test-loop", log, System::currentTimeMillis, new NoNetwork());
+        loop = ClockedLoops.create("test-loop", log, clock::nanoTime, clock::wallMillis);
         loop.start();
         router = new Router(
                 "n1",
@@ -78,13 +79,10 @@ final class StoreFixture implements AutoCloseable {
                 1000,
                 64 << 20,
                 Backoff.RANDOM,
-                new SystemScheduler("test"));
+                clock);
         Store plain = new Store(router, new CallbackBatcher(callbacks), Duration.ofSeconds(20));
         store = plain.with(new Transactions(
-                plain,
-                new Coordinators(System::currentTimeMillis),
-                ForkJoinPool.commonPool(),
-                ForkJoinPool.commonPool()));
+                plain, new Coordinators(clock::wallMillis), ForkJoinPool.commonPool(), ForkJoinPool.commonPool()));
     }
 
     /** Gives the router its shards, of a cluster whose members all run this version. */

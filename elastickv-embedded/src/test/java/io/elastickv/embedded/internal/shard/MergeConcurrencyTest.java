@@ -224,8 +224,10 @@ class MergeConcurrencyTest {
         }
         long end = System.nanoTime() + RUN_NANOS;
         int rounds = 0;
-        long latest = end + 4 * RUN_NANOS;
-        while ((System.nanoTime() - end < 0 || pieces < 8) && System.nanoTime() - latest < 0 && failure.get() == null) {
+        long latest = end + TimeUnit.SECONDS.toNanos(60);
+        while ((System.nanoTime() - end < 0 || pieces < 8 || checkpoints.get() == 0)
+                && System.nanoTime() - latest < 0
+                && failure.get() == null) {
             writer.round(left, ++rounds);
         }
         stop = true;

@@ -18,12 +18,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -34,10 +34,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ShardConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int READERS = 3;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final AtomicBoolean stop = new AtomicBoolean();
+    private final LongAdder checks = new LongAdder();
 
     @AfterEach
     void stopThreads() throws Exception {
@@ -46,25 +48,28 @@ class ShardConcurrencyTest {
         assertThat(threads.awaitTermination(20, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Runs the readers until the writer's time is up, and returns the readers' total count. */
-    private long run(Runnable writer, Callable<Long> reader) throws Exception {
-        List<Future<Long>> results = new ArrayList<>();
+    /**
+     * Runs the writer and the readers for {@link #RUN_NANOS}, and for longer if the readers have not yet completed more
+     * than {@code leastChecks} checks.
+     */
+    private void run(int leastChecks, Runnable writer, Runnable reader) throws Exception {
+        List<Future<?>> results = new ArrayList<>();
         for (int i = 0; i < READERS; i++) {
             results.add(threads.submit(reader));
         }
-        long end = System.nanoTime() + RUN_NANOS;
+        long begin = System.nanoTime();
         try {
-            while (System.nanoTime() < end && results.stream().noneMatch(Future::isDone)) {
+            do {
                 writer.run();
-            }
+            } while (System.nanoTime() - begin < (checks.sum() > leastChecks ? RUN_NANOS : PATIENCE_NANOS)
+                    && results.stream().noneMatch(Future::isDone));
         } finally {
             stop.set(true);
         }
-        long sum = 0;
-        for (Future<Long> result : results) {
-            sum += result.get(20, TimeUnit.SECONDS);
+        for (Future<?> result : results) {
+            result.get(20, TimeUnit.SECONDS);
         }
-        return sum;
+        assertThat(checks.sum()).isGreaterThan(leastChecks);
     }
 
     /**
@@ -104,7 +109,7 @@ class ShardConcurrencyTest {
             for (String key : keys) {
                 shard.apply(new Command.Put(b(key), checked(0, 8), Precondition.ALWAYS, ExpiryChange.NEVER, false));
             }
-            long reads = run(writer, () -> {
+            run(100, writer, () -> {
                 long count = 0;
                 long[] lastVersion = new long[keys.length];
                 while (!stop.get()) {
@@ -116,10 +121,9 @@ class ShardConcurrencyTest {
                     assertWhole(value.value());
                     assertThat(value.version()).isGreaterThanOrEqualTo(lastVersion[i]);
                     lastVersion[i] = value.version();
+                    checks.increment();
                 }
-                return count;
             });
-            assertThat(reads).isGreaterThan(100);
         }
     }
 
@@ -139,20 +143,17 @@ class ShardConcurrencyTest {
                 shard.apply(new Command.Put(key, value, Precondition.ALWAYS, ExpiryChange.NEVER, false));
                 shard.apply(new Command.Clear());
             };
-            long found = run(writer, () -> {
-                long count = 0;
+            run(10, writer, () -> {
                 while (!stop.get()) {
                     StoredValue value = ((QueryResult.Value) shard.machine.query(new Query.Get(keys[0]), 0)).value();
                     if (value != null) {
                         assertWhole(value.value());
                         assertThat(ByteBuffer.wrap(value.value()).getLong() / 31)
                                 .isEqualTo(value.version());
-                        count++;
+                        checks.increment();
                     }
                 }
-                return count;
             });
-            assertThat(found).isGreaterThan(10);
         }
     }
 
@@ -176,8 +177,7 @@ class ShardConcurrencyTest {
             };
             writer.run();
             List<byte[]> keys = List.of(b("{t}0"), b("{t}1"));
-            long reads = run(writer, () -> {
-                long count = 0;
+            run(100, writer, () -> {
                 while (!stop.get()) {
                     QueryResult.Values values = (QueryResult.Values) shard.machine.query(new Query.GetMany(keys), 0);
                     assertThat(values.atomic()).isTrue();
@@ -190,11 +190,9 @@ class ShardConcurrencyTest {
                     long second = first(shard, keys.get(1));
                     long first = first(shard, keys.get(0));
                     assertThat(first + second).isLessThanOrEqualTo(2_000);
-                    count++;
+                    checks.increment();
                 }
-                return count;
             });
-            assertThat(reads).isGreaterThan(100);
         }
     }
 
@@ -229,19 +227,16 @@ class ShardConcurrencyTest {
                     shard.apply(new Command.Delete(b("go" + random.nextInt(5_000)), Precondition.ALWAYS, false));
                 }
             };
-            long scans = run(writer, () -> {
-                long count = 0;
+            run(READERS - 1, writer, () -> {
                 Random own = new Random(seed + Thread.currentThread().getId());
-                while (!stop.get() || count == 0) {
+                while (!stop.get()) {
                     Set<String> missing = new HashSet<>(staying);
                     ShardModelTest.scanAll(shard.machine, 1 + own.nextInt(500), 1 + own.nextInt(5))
                             .forEach(missing::remove);
                     assertThat(missing).as("seed %d", seed).isEmpty();
-                    count++;
+                    checks.increment();
                 }
-                return count;
             });
-            assertThat(scans).isGreaterThanOrEqualTo(READERS);
         }
     }
 
@@ -250,7 +245,8 @@ class ShardConcurrencyTest {
     void clearingUnderReadersHarmsNobody(StorageEngine engine) throws Exception {
         try (ShardFixture shard =
                 new ShardFixture(engine, new StorageOptions(8192, 64, 2, 64), SlotRanges.of(0, 16383))) {
-            long reads = run(
+            run(
+                    100,
                     () -> {
                         for (int i = 0; i < 50; i++) {
                             shard.put("k" + i, "v".repeat(i * 3));
@@ -267,10 +263,9 @@ class ShardConcurrencyTest {
                                 ShardModelTest.scanAll(shard.machine, 10, 1);
                             }
                             count++;
+                            checks.increment();
                         }
-                        return count;
                     });
-            assertThat(reads).isGreaterThan(100);
         }
     }
 
@@ -283,14 +278,11 @@ class ShardConcurrencyTest {
                 shard.put("k" + random.nextInt(2_000), "v", new ExpiryChange.After(1 + random.nextInt(50)));
                 shard.nowMillis += random.nextInt(10) == 0 ? 1 : 0;
             };
-            run(writer, () -> {
-                long found = 0;
+            run(0, writer, () -> {
                 while (!stop.get()) {
-                    found += shard.machine
-                            .collectExpired(shard.machine.logTimeMillis(), 100)
-                            .size();
+                    shard.machine.collectExpired(shard.machine.logTimeMillis(), 100);
+                    checks.increment();
                 }
-                return found;
             });
             // After all concurrent changes, every expired entry must still be found.
             shard.nowMillis += 1_000;

@@ -52,7 +52,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SplitConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int SPLITS = 9;
+    private static final int CHECKPOINTS = 4;
     private static final int TAGS = 1_500;
     private static final long SUM = 1_000_000;
 
@@ -61,6 +63,7 @@ class SplitConcurrencyTest {
     private final AtomicBoolean stop = new AtomicBoolean();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private final CountDownLatch ended = new CountDownLatch(1);
+    private final AtomicInteger lastShard = new AtomicInteger();
     private final AtomicInteger splits = new AtomicInteger();
     private final AtomicInteger checkpoints = new AtomicInteger();
     private final List<Future<?>> running = new ArrayList<>();
@@ -109,10 +112,11 @@ class SplitConcurrencyTest {
             start(() -> read(new Random(seed)));
         }
         start(this::scan);
-        // Also waits for the number of splits, because a busy machine needs more time for them.
+        // Also waits for the splits and checkpoints, because a busy machine needs more time for them.
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < RUN_NANOS
-                || (splits.get() < SPLITS && System.nanoTime() - begin < 4 * RUN_NANOS)) {
+                || ((splits.get() < SPLITS || checkpoints.get() < CHECKPOINTS)
+                        && System.nanoTime() - begin < PATIENCE_NANOS)) {
             if (ended.await(50, TimeUnit.MILLISECONDS)) {
                 throw new AssertionError(failure.get());
             }
@@ -127,7 +131,7 @@ class SplitConcurrencyTest {
         }
         assertThat(failure.get()).isNull();
         assertThat(splits.get()).isGreaterThanOrEqualTo(SPLITS);
-        assertThat(checkpoints.get()).isGreaterThan(3);
+        assertThat(checkpoints.get()).isGreaterThanOrEqualTo(CHECKPOINTS);
         machines.values().forEach(SplitConcurrencyTest::maintain);
         for (int tag = 0; tag < TAGS; tag++) {
             ShardStateMachine owner =
@@ -197,7 +201,7 @@ class SplitConcurrencyTest {
                 CommandResult result = machine.apply(
                         ++index,
                         CommandCodec.encode(Envelope.of(new OwnershipCommand.SplitShard(
-                                epoch, epoch + 1, slot, 1 + shard * 31 + (int) epoch, 1, new byte[0]))));
+                                epoch, epoch + 1, slot, lastShard.incrementAndGet(), 1, new byte[0]))));
                 if (result instanceof CommandResult.ShardSplit) {
                     epoch++;
                     nextSplit = System.nanoTime() + random.nextLong(RUN_NANOS / 3);

@@ -442,7 +442,13 @@ class ClusterChannelTest {
         TestNode first = start(TestNode.config("n1", addresses.get(0), List.of()));
         TestNode second = start(TestNode.config("n2", addresses.get(1), addresses.subList(0, 1)));
         awaitConnected(List.of(first, second));
-        TestNode third = start(TestNode.config("n3", addresses.get(2), addresses.subList(1, 2)));
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> first.channel.view().size() == 2
+                        && second.channel.view().size() == 2);
+        // A node creates a view of its own if its search for the coordinator times out.
+        var patient = new ChannelConfig.Timeouts(200, 5_000, 5_000, 100, 8_000, 200, 300, 1_000, 1_000, 4_000);
+        TestNode third = start(
+                TestNode.config("n3", addresses.get(2), addresses.subList(1, 2)).timeouts(patient));
         await().until(() -> !third.views.isEmpty());
         assertThat(third.views.peek()).contains("n1", "n2", "n3");
     }

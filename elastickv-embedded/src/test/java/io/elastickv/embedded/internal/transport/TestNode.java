@@ -63,9 +63,11 @@ final class TestNode implements ChannelListener, AutoCloseable {
         return node;
     }
 
+    /** Returns settings with which a thread that stalls for a few seconds does not make its node unreachable. */
     static ChannelConfig.Builder config(String name, PeerAddress address, List<PeerAddress> seeds) {
         return ChannelConfig.builder("test", name, address, INCARNATIONS.incrementAndGet())
-                .seeds(seeds);
+                .seeds(seeds)
+                .timeouts(unreachableAfter(Duration.ofSeconds(5)));
     }
 
     /** Returns the default timeouts, except that the failure detector tolerates silence for the given time. */

@@ -172,7 +172,7 @@ final class WireTest {
                 "other",
                 "127.0.0.1",
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 9));
-        Socket socket = new Handshakes(() -> self, null, 1_000)
+        Socket socket = new Handshakes(() -> self, null, (int) TIMEOUT.toMillis())
                 .connect(new InetSocketAddress(address.host(), address.port()))
                 .socket();
         socket.setSoTimeout((int) TIMEOUT.toMillis());

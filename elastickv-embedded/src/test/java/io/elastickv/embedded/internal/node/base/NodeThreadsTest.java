@@ -13,6 +13,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,10 +51,10 @@ class NodeThreadsTest {
 
     @Test
     void aTaskThatIsInterruptedInTheMiddleOfAFileByTheCloseIsNoError() throws Exception {
-        CountDownLatch begun = new CountDownLatch(1);
+        CompletableFuture<Thread> begun = new CompletableFuture<>();
         AtomicReference<Throwable> failure = new AtomicReference<>();
         threads.control(() -> {
-            begun.countDown();
+            begun.complete(Thread.currentThread());
             try (FileChannel file =
                     FileChannel.open(directory.resolve("file"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 while (true) {
@@ -64,8 +65,9 @@ class NodeThreadsTest {
                 throw new UncheckedIOException(e);
             }
         });
-        begun.await();
+        Thread control = begun.get();
         threads.close();
+        control.join(); // close() waits for the thread for only a second.
         assertThat(failure.get()).isInstanceOf(ClosedByInterruptException.class);
         assertThat(logged.list).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.WARN));
     }

@@ -19,8 +19,10 @@ import io.elastickv.embedded.internal.raft.FreezeCallback;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -37,6 +39,26 @@ final class ClusterActionsIT {
         return route;
     }
 
+    /** Starts a cluster whose leaders keep their roles even if the machine stalls for a few seconds. */
+    private static LocalCluster start(int nodes) {
+        return LocalCluster.builder()
+                .nodes(nodes)
+                .shards(2)
+                .electionTimeout(Duration.ofSeconds(5))
+                .startAndAwaitReady();
+    }
+
+    /** Repeats a request that got no response within its timeout of one second, as the placement driver does. */
+    private static <T> T answered(Callable<T> request) {
+        return Awaitility.await()
+                .atMost(SplitCluster.PATIENCE)
+                .until(
+                        request,
+                        answer -> answer != null
+                                && !(answer instanceof Answer given
+                                        && given.text().endsWith("does not answer")));
+    }
+
     /** Returns the actions of a placement driver that knows the leader. */
     private static ClusterActions askedOf(EmbeddedNode leader) {
         return new ClusterActions(shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), Waiting.REAL);
@@ -44,7 +66,7 @@ final class ClusterActionsIT {
 
     @Test
     void aLeadershipIsHandedOverWhenTheGroupSaysSo() {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = start(3)) {
             EmbeddedNode leader = leader(cluster, SHARD);
             String follower = nodes(cluster).stream()
                     .map(EmbeddedNode::name)
@@ -55,19 +77,29 @@ final class ClusterActionsIT {
                     new ClusterActions(shard -> ledBy(follower), leader.control(), shard -> List.of(), Waiting.REAL);
             assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
 
-            assertThat(askedOf(leader).transfer(SHARD, leader.name()).state()).isEqualTo(Answer.State.DONE);
+            // A confirmation that takes more than a second is also reported as NO_LEADER.
+            Awaitility.await()
+                    .atMost(SplitCluster.PATIENCE)
+                    .untilAsserted(() -> assertThat(askedOf(leader)
+                                    .transfer(SHARD, leader.name())
+                                    .state())
+                            .isEqualTo(Answer.State.DONE));
         }
     }
 
     /** For example, a shard that was merged away has no route, but must still delete the data that it handed over. */
     @Test
     void aGroupWithoutARouteIsFoundThroughItsReplicas() {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = start(3)) {
             List<String> names = nodes(cluster).stream().map(EmbeddedNode::name).toList();
             ClusterActions actions =
                     new ClusterActions(shard -> null, leader(cluster, SHARD).control(), shard -> names, Waiting.REAL);
-            assertThat(actions.ownership(SHARD)).isNotNull();
-            assertThat(actions.drop(SHARD, 7).state()).isEqualTo(Answer.State.DONE);
+            assertThat(answered(() -> actions.ownership(SHARD)).slots()).isNotEmpty();
+            // The search for the leader gives each replica only 200 ms.
+            Awaitility.await()
+                    .atMost(SplitCluster.PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(actions.drop(SHARD, 7).state()).isEqualTo(Answer.State.DONE));
             assertThat(new ClusterActions(
                                     shard -> null, leader(cluster, SHARD).control(), shard -> List.of(), Waiting.REAL)
                             .ownership(SHARD))
@@ -78,16 +110,16 @@ final class ClusterActionsIT {
     /** No shard serves the slots during the transfer, so the transfer must not wait for another request. */
     @Test
     void whatIsGivenIsTakenInAtOnce() {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = start(1)) {
             EmbeddedNode node = leader(cluster, SHARD);
             ClusterActions actions = askedOf(node);
-            Ownership before = Objects.requireNonNull(actions.ownership(SHARD));
+            Ownership before = answered(() -> actions.ownership(SHARD));
             SlotRange slots = before.slots().get(0);
 
             actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0);
             Awaitility.await()
                     .untilAsserted(() -> assertThat(
-                                    Objects.requireNonNull(actions.ownership(0)).slots())
+                                    answered(() -> actions.ownership(0)).slots())
                             .containsExactly(new SlotRange(0, slots.last())));
         }
     }
@@ -95,22 +127,24 @@ final class ClusterActionsIT {
     /** Without fencing, an aborted step could run later and hand over slots that no shard absorbs. */
     @Test
     void whatIsFencedOffHappensNoMore() {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = start(1)) {
             EmbeddedNode node = leader(cluster, SHARD);
             ClusterActions actions = askedOf(node);
-            Ownership before = Objects.requireNonNull(actions.ownership(SHARD));
+            Ownership before = answered(() -> actions.ownership(SHARD));
             SlotRange slots = before.slots().get(0);
 
-            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 1).state())
+            assertThat(answered(() -> actions.fence(SHARD, before.epoch(), before.epoch() + 1))
+                            .state())
                     .isEqualTo(Answer.State.DONE);
             Ownership fenced = new Ownership(before.epoch() + 1, before.slots(), null);
-            assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
-            assertThat(actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0)
+            assertThat(answered(() -> actions.ownership(SHARD))).isEqualTo(fenced);
+            assertThat(answered(() -> actions.give(SHARD, before.epoch(), before.epoch() + 1, slots, 0))
                             .state())
                     .isEqualTo(Answer.State.REFUSED);
-            assertThat(actions.fence(SHARD, before.epoch(), before.epoch() + 2).state())
+            assertThat(answered(() -> actions.fence(SHARD, before.epoch(), before.epoch() + 2))
+                            .state())
                     .isEqualTo(Answer.State.DONE);
-            assertThat(actions.ownership(SHARD)).isEqualTo(fenced);
+            assertThat(answered(() -> actions.ownership(SHARD))).isEqualTo(fenced);
 
             ShardHost host = Objects.requireNonNull(node.hosts().get(SHARD));
             long token = freeze(host);
@@ -125,7 +159,7 @@ final class ClusterActionsIT {
                     .untilAsserted(() -> assertThat(actions.fence(SHARD, fenced.epoch(), fenced.epoch() + 1)
                                     .state())
                             .isEqualTo(Answer.State.DONE));
-            assertThat(actions.ownership(SHARD))
+            assertThat(answered(() -> actions.ownership(SHARD)))
                     .isEqualTo(new Ownership(
                             fenced.epoch() + 1, List.of(), new Ownership.Given(fenced.epoch() + 1, slots, 0)));
         }
@@ -134,7 +168,7 @@ final class ClusterActionsIT {
     /** The replica was created for a leader that failed before the replica was added to the group. */
     @Test
     void aReplicaThatNeverBecameAMemberIsDeleted() {
-        try (LocalCluster cluster = LocalCluster.builder().nodes(4).shards(2).startAndAwaitReady()) {
+        try (LocalCluster cluster = start(4)) {
             EmbeddedNode leader = leader(cluster, SHARD);
             EmbeddedNode stranger = nodes(cluster).stream()
                     .filter(node -> !node.hosts().containsKey(SHARD))
@@ -162,8 +196,9 @@ final class ClusterActionsIT {
             EmbeddedNode leader, EmbeddedNode on, String directory, Configuration members) {
         ReplicaKey key = ReplicaKey.added(directory, members.version() + 1);
         byte[] request = new ReplicaProtocol.Make(SHARD, directory, key, null, members).encode();
-        byte[] answer = leader.control().ask(on.name(), RpcMethods.CREATE_REPLICA, request, SplitCluster.deadline());
-        return ReplicaProtocol.Made.decode(ByteBuffer.wrap(Objects.requireNonNull(answer)));
+        byte[] answer = answered(
+                () -> leader.control().ask(on.name(), RpcMethods.CREATE_REPLICA, request, SplitCluster.deadline()));
+        return ReplicaProtocol.Made.decode(ByteBuffer.wrap(answer));
     }
 
     /** Prevents the shard from committing entries. */

@@ -1,0 +1,63 @@
+package io.elastickv.embedded.internal.routing;
+
+import java.util.concurrent.BlockingQueue;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * A scheduler that reports the system's time until a test takes control of the time. Timers always wait in real time.
+ * Thread-safe.
+ */
+final class ControllableClock implements Scheduler {
+
+    private final Scheduler system = new SystemScheduler("test");
+    private LongSupplier nanos = System::nanoTime;
+    private LongSupplier wallMillis = System::currentTimeMillis;
+
+    /** Stops the time. An event loop does not tick afterwards, so operations that need a retry do not complete. */
+    void freeze() {
+        follow(() -> 0);
+    }
+
+    /** Makes {@code elapsedNanos} supply the time that passes from now on. */
+    synchronized void follow(LongSupplier elapsedNanos) {
+        long startNanos = nanoTime();
+        long startMillis = wallMillis();
+        nanos = () -> startNanos + elapsedNanos.getAsLong();
+        wallMillis = () -> startMillis + elapsedNanos.getAsLong() / 1_000_000;
+    }
+
+    synchronized long wallMillis() {
+        return wallMillis.getAsLong();
+    }
+
+    @Override
+    public synchronized long nanoTime() {
+        return nanos.getAsLong();
+    }
+
+    @Override
+    public Runnable after(long delayNanos, Runnable task) {
+        return system.after(delayNanos, task);
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return system.random();
+    }
+
+    @Override
+    public long randomId() {
+        return system.randomId();
+    }
+
+    @Override
+    public BlockingQueue<Runnable> newCallerQueue() {
+        return system.newCallerQueue();
+    }
+
+    @Override
+    public void close() {
+        system.close();
+    }
+}
