@@ -48,6 +48,7 @@ final class AddressesIT {
                 .name(name)
                 .address("127.0.0.1", port)
                 .discovery(registry::values)
+                .requestTimeout(PATIENCE)
                 .founder("a")
                 .shards(1)
                 .storage(StorageEngine.HEAP)

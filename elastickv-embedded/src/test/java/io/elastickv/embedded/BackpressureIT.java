@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a node rejects requests when it is overloaded or closing. */
@@ -39,28 +38,37 @@ final class BackpressureIT {
             KeyValueStore store = small.store(0);
             store.put(KEY, b("v"));
             small.isolate(0);
-            for (int round = 0; round < 3; round++) {
-                List<CompletableFuture<Long>> calls = new ArrayList<>();
-                for (int i = 0; i < 200; i++) {
-                    calls.add(store.withTimeout(Duration.ofMillis(700)).async().put(b("k" + i), b("v")));
-                }
-                List<Throwable> failures = calls.stream().map(Failures::of).toList();
-                assertThat(failures).doesNotContainNull();
-                var kinds = failures.stream()
-                        .collect(Collectors.groupingBy(f -> f instanceof OverloadedException, Collectors.counting()));
-                assertThat(kinds.get(true)).isEqualTo(150);
-                OverloadedException refusal = (OverloadedException) failures.get(199);
-                assertThat(refusal.retryAfter()).isPositive();
-            }
             Bytes large = Bytes.copyOf(new byte[600_000]);
-            CompletableFuture<Long> first =
-                    store.withTimeout(Duration.ofMillis(700)).async().put(b("large1"), large);
-            CompletableFuture<Long> second =
-                    store.withTimeout(Duration.ofMillis(700)).async().put(b("large2"), large);
-            assertThat(Failures.of(second)).isInstanceOf(OverloadedException.class);
-            assertThat(Failures.of(first)).isNotInstanceOf(OverloadedException.class);
+            // Each round uses up both limits, so a later call is admitted only if the timeouts have released them.
+            for (int round = 0; round < 3; round++) {
+                List<CompletableFuture<Long>> expiring = new ArrayList<>();
+                for (int i = 0; i < 50; i++) {
+                    expiring.add(
+                            store.withTimeout(Duration.ofMillis(700)).async().put(b("k" + i), i == 0 ? large : b("v")));
+                }
+                assertThat(expiring)
+                        .map(Failures::of)
+                        .doesNotContainNull()
+                        .noneMatch(OverloadedException.class::isInstance);
+            }
+
+            // These calls stay pending until the network is healed, however long it takes to start them.
+            KeyValueStore patient = store.withTimeout(Duration.ofSeconds(60));
+            List<CompletableFuture<Long>> calls = new ArrayList<>();
+            calls.add(patient.async().put(b("large1"), large));
+            assertThat(Failures.of(patient.async().put(b("large2"), large))).isInstanceOf(OverloadedException.class);
+            for (int i = 1; i < 200; i++) {
+                calls.add(patient.async().put(b("k" + i), b("v")));
+            }
+            for (CompletableFuture<Long> refused : calls.subList(50, 200)) {
+                assertThat(Failures.of(refused))
+                        .isInstanceOfSatisfying(
+                                OverloadedException.class,
+                                e -> assertThat(e.retryAfter()).isPositive());
+            }
             small.heal();
             small.awaitReady();
+            calls.subList(0, 50).forEach(CompletableFuture::join);
             for (int i = 0; i < 100; i++) {
                 store.put(b("k" + i), b("after"));
             }

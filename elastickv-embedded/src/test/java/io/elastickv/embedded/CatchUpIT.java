@@ -111,6 +111,7 @@ final class CatchUpIT {
                 .dataDirectory(directory.resolve("n" + i))
                 .storage(StorageEngine.HEAP)
                 .shards(1)
+                .requestTimeout(PATIENCE)
                 .checkpoints(checkpointBytes, 8 * checkpointBytes)
                 // Heartbeats are due every 300 ms, so even a busy machine reads more often than that.
                 .electionTimeout(Duration.ofSeconds(3))

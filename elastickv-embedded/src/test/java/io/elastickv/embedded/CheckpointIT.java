@@ -237,11 +237,15 @@ class CheckpointIT {
             Awaitility.await("the log shrinks").atMost(PATIENCE).until(() -> logBytes(cluster, 1) < 8 << 20);
             for (int i = 0; i < 3; i++) {
                 assertThat(counts(cluster.node(i)).checkpointsFailed()).isZero();
-                assertThat(checkpointFiles(cluster, i, name -> name.endsWith(".manifest")))
-                        .hasSizeBetween(4, 8);
-                assertThat(checkpointFiles(cluster, i, name -> name.endsWith(".manifest")))
-                        .as("the idle shard's")
-                        .anyMatch(file -> file.getParent().endsWith(String.valueOf(idle)));
+                int member = i;
+                // A checkpoint that is being completed briefly adds a third manifest to its shard.
+                Awaitility.await()
+                        .atMost(PATIENCE)
+                        .untilAsserted(
+                                () -> assertThat(checkpointFiles(cluster, member, name -> name.endsWith(".manifest")))
+                                        .hasSizeBetween(4, 8)
+                                        .as("the idle shard's")
+                                        .anyMatch(file -> file.getParent().endsWith(String.valueOf(idle))));
             }
         }
     }
@@ -257,8 +261,7 @@ class CheckpointIT {
             int present = (away + 1) % 3;
             fillUntilCheckpoints(cluster, random, expected, 4, present, (away + 2) % 3);
             long seed = System.nanoTime();
-            try (CounterLoad load =
-                    new CounterLoad(() -> List.of(cluster.node(present)), seed, 4, 3, Duration.ofSeconds(10))) {
+            try (CounterLoad load = new CounterLoad(() -> List.of(cluster.node(present)), seed, 4, 3, PATIENCE)) {
                 load.awaitProgress(50);
                 cluster.restart(away);
                 Awaitility.await("the state arrives")

@@ -11,7 +11,6 @@ import io.elastickv.api.VersionedValue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +31,7 @@ final class ClockIT {
                 cluster.setClockOffset(fast, Duration.ofHours(fast + 1));
                 cluster.setClockOffset(slow, Duration.ZERO);
                 cluster.setClockOffset(slower, Duration.ofHours(-1));
-                transfer(cluster, shard, fast);
+                cluster.transferLeadership(shard, fast);
                 // This lifetime is shorter than the differences between the clocks.
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
                 assertThat(cluster.store(slower).get(KEY)).isPresent();
@@ -42,7 +41,7 @@ final class ClockIT {
                         .pollInterval(Duration.ofMillis(5))
                         .until(() -> cluster.store(slower).get(KEY).isEmpty());
                 for (int leader : new int[] {slower, slow, fast, slow}) {
-                    transfer(cluster, shard, leader);
+                    cluster.transferLeadership(shard, leader);
                     for (int i = 0; i < 3; i++) {
                         assertThat(cluster.store(i).get(KEY))
                                 .as("through %d, led by %d, written under %d", i, leader, fast)
@@ -68,7 +67,7 @@ final class ClockIT {
     void clocksThatAreWrongForAMomentEndNoLives(int wrong) {
         Duration tenMinutes = Duration.ofMinutes(10);
         try (LocalCluster cluster = LocalCluster.builder().shards(1).startAndAwaitReady()) {
-            transfer(cluster, 0, 0);
+            cluster.transferLeadership(0, 0);
             cluster.store(0).put(KEY, KEY, PutOptions.defaults().expireAfter(tenMinutes));
             for (int i = 0; i < wrong; i++) {
                 cluster.setClockOffset(i, Duration.ofHours(1));
@@ -107,7 +106,7 @@ final class ClockIT {
                     .withLease(Duration.ofSeconds(5))
                     .mutex("job")
                     .acquire();
-            keys.forEach(key -> transfer(cluster, cluster.shardOf(key), 0));
+            keys.forEach(key -> cluster.transferLeadership(cluster.shardOf(key), 0));
 
             DistributedSemaphore other = cluster.node(0).coordination().mutex("job");
             assertThat(other.tryAcquire(Duration.ofMillis(500))).isEmpty();
@@ -130,13 +129,5 @@ final class ClockIT {
                             .token())
                     .isGreaterThan(first.fence().token());
         }
-    }
-
-    private static void transfer(LocalCluster cluster, int shard, int to) {
-        String name = LocalCluster.nameOf(to);
-        cluster.node(0).admin().transferLeadership(shard, name, Duration.ofSeconds(10));
-        Awaitility.await()
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> cluster.leaderOf(shard).equals(Optional.of(name)));
     }
 }

@@ -34,6 +34,7 @@ final class ConfigurationIT {
                 .address("127.0.0.1", port)
                 .storage(StorageEngine.HEAP)
                 .shards(2)
+                .requestTimeout(PATIENCE)
                 .dataDirectory(directory.resolve(name));
     }
 
@@ -49,6 +50,7 @@ final class ConfigurationIT {
                 ElastickvNode client = Elastickv.builder()
                         .name("client")
                         .storageless()
+                        .requestTimeout(PATIENCE)
                         .join(seeds)
                         .start()) {
             one.awaitReady(PATIENCE);

@@ -43,7 +43,7 @@ final class DescriptorShortageIT {
     @Test
     void aSingleNodeRefusesWritesAndThenRecovers() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(directory, "192m", SETTINGS, 1)) {
-            KeyValueStore store = cluster.client().store();
+            KeyValueStore store = cluster.client().store().withTimeout(PATIENCE);
             ProcessMember member = cluster.member(0);
             warmUp(store, member);
 
@@ -63,14 +63,14 @@ final class DescriptorShortageIT {
     @Test
     void theOtherNodesKeepServingEveryShard() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(directory, "192m", SETTINGS)) {
-            KeyValueStore store = cluster.client().store();
+            KeyValueStore store = cluster.client().store().withTimeout(PATIENCE);
             ProcessMember member = cluster.member(0);
             warmUp(store, member);
 
             limitDescriptors(member, 1);
             writeUntilRefused(store, member);
             for (int i = 0; i < 150; i++) {
-                write(store.withTimeout(PATIENCE));
+                write(store);
             }
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(cluster.client().cluster().shards())
@@ -149,15 +149,14 @@ final class DescriptorShortageIT {
         await().atMost(PATIENCE).until(() -> member.ask(INCREMENT).join().matches("\\d+"));
         assertAcknowledgedWritesAreReadable(store);
         for (int i = 0; i < 30; i++) {
-            write(store.withTimeout(PATIENCE));
+            write(store);
         }
         assertThat(member.output()).contains("ulimit -n").doesNotContain("has stopped serving", "copy it from");
     }
 
     private void assertAcknowledgedWritesAreReadable(KeyValueStore store) {
-        acknowledgedVersions.forEach((key, version) -> assertThat(
-                        store.withTimeout(PATIENCE).get(key).orElseThrow().version())
-                .isGreaterThanOrEqualTo(version));
+        acknowledgedVersions.forEach((key, version) ->
+                assertThat(store.get(key).orElseThrow().version()).isGreaterThanOrEqualTo(version));
     }
 
     /** Sets the soft limit of the member's process. Files that are already open stay usable. */

@@ -42,6 +42,7 @@ final class DirectoryIT {
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .shards(2)
+                .requestTimeout(Duration.ofSeconds(30))
                 .dataDirectory(directory);
         TestEngine.underTest().select(builder, List.of("n"));
     }

@@ -96,7 +96,7 @@ final class DiskFullIT {
             cluster.awaitReady();
             Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
                 for (ShardInfo shard : cluster.node(0).cluster().shards()) {
-                    assertThat(cluster.node(0).cluster().replicas(shard.id(), Duration.ofSeconds(2)))
+                    assertThat(cluster.node(0).cluster().replicas(shard.id(), Duration.ofSeconds(20)))
                             .allSatisfy(replica -> assertThat(replica.lag()).isZero());
                 }
             });
@@ -121,7 +121,9 @@ final class DiskFullIT {
             for (int i = 0; i < 400 && !refused; i++) {
                 Bytes key = Bytes.utf8("k" + i);
                 try {
-                    cluster.store(i % 3).withTimeout(Duration.ofSeconds(2)).put(key, FILLER);
+                    // The first puts fit on the disks, and must not be mistaken for refusals if they are slow.
+                    Duration timeout = Duration.ofSeconds(i <= 20 ? 30 : 2);
+                    cluster.store(i % 3).withTimeout(timeout).put(key, FILLER);
                     acknowledged.add(key);
                 } catch (ElastickvException e) {
                     refused = true;

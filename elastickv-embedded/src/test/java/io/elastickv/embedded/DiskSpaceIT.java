@@ -101,10 +101,14 @@ class DiskSpaceIT {
             cluster.advanceClocks(Duration.ofHours(2));
             awaitSmall(cluster, 0);
             awaitSmall(cluster, 1);
-            assertThat(cluster.node(0).cluster().loads(Duration.ofSeconds(10)).shards())
-                    .extracting(ShardLoadInfo::sizeBytes)
-                    .hasSize(cluster.isElastic() ? 4 : 1)
-                    .allMatch(bytes -> bytes < 10_000);
+            // The nodes report their sizes periodically.
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(
+                                    cluster.node(0).cluster().loads(PATIENCE).shards())
+                            .extracting(ShardLoadInfo::sizeBytes)
+                            .hasSize(cluster.isElastic() ? 4 : 1)
+                            .allMatch(bytes -> bytes < 10_000));
 
             // The node that missed the deletions fetches small snapshots and discards its large checkpoints.
             cluster.restart(2);

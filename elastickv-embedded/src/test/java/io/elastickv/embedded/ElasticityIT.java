@@ -57,6 +57,7 @@ final class ElasticityIT {
                 .name(name)
                 .address("127.0.0.1", FreePorts.choose(1).get(0))
                 .join(addresses)
+                .requestTimeout(PATIENCE)
                 .storage(StorageEngine.HEAP)
                 .electionTimeout(Duration.ofMillis(500))
                 .dataDirectory(directory.resolve(name))
@@ -119,7 +120,7 @@ final class ElasticityIT {
                 assertThat(cluster.store(2).get(key)).isPresent();
 
                 fourth.admin().drainNode("n9", PATIENCE);
-                assertThat(replicas(view)).doesNotContainKey("n9");
+                await("n0 knows that n9 has no replicas", () -> !replicas(view).containsKey("n9"));
                 await(
                         "n9 is forgotten",
                         () -> view.nodes().stream()
@@ -277,7 +278,8 @@ final class ElasticityIT {
             try {
                 view.drainNode("n3", Duration.ofMillis(20));
             } catch (UnavailableException e) {
-                assertThat(e).hasMessageContaining("n3");
+                // The call may end before the catalog's leader has answered.
+                assertThat(e.getMessage()).containsAnyOf("n3", "leader of the catalog", "catalog's leader");
             }
             view.cancelDrain("n3", PATIENCE);
             assertThat(view.nodes())

@@ -172,6 +172,7 @@ final class FaultsIT {
     @Test
     @BuiltInEngineOnly("needs links between nodes that JGroups puts into different views")
     void aNodeThatDoesNotReachTheLeaderGoesThroughOthers() {
+        cluster.keepLeader(cluster.shardOf(KEY));
         cluster.store(0).put(KEY, b("0"));
         int leader = cluster.awaitLeaderOf(KEY);
         int apart = otherThan(leader);
@@ -192,6 +193,9 @@ final class FaultsIT {
         for (int i = 0; i < 20; i++) {
             cluster.store(0).put(b("k" + i), b("v"));
         }
+        Awaitility.await()
+                .until(() ->
+                        cluster.store(1).get(b("k1"), ReadConsistency.local()).isPresent());
         cluster.partition(Set.of(1));
         KeyValueStore minority = cluster.store(1).withTimeout(Duration.ofMillis(700));
         CompletableFuture<Optional<VersionedValue>> withDefaultTimeout =
@@ -294,14 +298,6 @@ final class FaultsIT {
 
     // ---- clocks
 
-    private static void transfer(int shard, int to) {
-        String name = LocalCluster.nameOf(to);
-        cluster.node(0).admin().transferLeadership(shard, name, Duration.ofSeconds(10));
-        Awaitility.await()
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> cluster.leaderOf(shard).equals(Optional.of(name)));
-    }
-
     @Test
     void anExpirySurvivesTheCrashOfItsLeader() {
         cluster.store(0).put(KEY, b("v"), PutOptions.defaults().expireAfter(Duration.ofMillis(1_500)));
@@ -356,7 +352,7 @@ final class FaultsIT {
         cluster.node(1).cluster().addListener(listener);
         int first = otherThan(cluster.awaitLeaderOf(shard));
         for (int to : List.of(first, otherThan(first), first, 0)) {
-            transfer(shard, to);
+            cluster.transferLeadership(shard, to);
             assertThat(cluster.node(to).cluster().explain(KEY).leader()).contains(LocalCluster.nameOf(to));
             cluster.store(1).put(KEY, b("led by " + to));
         }
@@ -375,7 +371,7 @@ final class FaultsIT {
     @Test
     void leadershipDoesNotGoToWhomItCannotReach() {
         int shard = cluster.shardOf(KEY);
-        transfer(shard, 0);
+        cluster.transferLeadership(shard, 0);
         cluster.isolate(2);
         assertThatThrownBy(() -> cluster.node(0).admin().transferLeadership(shard, "n2", Duration.ofSeconds(1)))
                 .isInstanceOf(UnavailableException.class);

@@ -57,8 +57,12 @@ final class FunctionsIT extends ServicesFixture {
             entry.set(argument);
             throw new IllegalStateException("no");
         });
+        await().atMost(PATIENCE)
+                .until(() -> !client.cluster().shards().isEmpty()
+                        && client.cluster().explain(b("f")).leader().equals(cluster.leaderOf(cluster.shardOf(b("f")))));
+        String leaderBefore = LocalCluster.nameOf(cluster.awaitLeaderOf(b("f")));
         assertThat(client.functions().call("where", b("f"), b("")).toUtf8())
-                .isEqualTo(LocalCluster.nameOf(cluster.awaitLeaderOf(b("f"))));
+                .isIn(leaderBefore, LocalCluster.nameOf(cluster.awaitLeaderOf(b("f"))));
         assertThatThrownBy(() -> node.functions().call("fail", b("f"), b("x")))
                 .isInstanceOf(InvalidRequestException.class)
                 .hasMessageContaining("has thrown");
@@ -153,7 +157,9 @@ final class FunctionsIT extends ServicesFixture {
                 entry.set(b(entry.value().orElse(b("")).toUtf8() + "x"));
                 return argument;
             });
-            numbers(caller, "ready").withTimeout(PATIENCE).size();
+            // The first write to a shard opens a session, which must not count against the short timeout.
+            caller.store().withTimeout(PATIENCE).delete(b("slow"));
+            long beganNanos = System.nanoTime();
             List<CompletableFuture<Class<?>>> calls = IntStream.range(0, 300)
                     .mapToObj(i -> caller.functions()
                             .callAsync("slow", b("slow"), b(""))
@@ -161,11 +167,13 @@ final class FunctionsIT extends ServicesFixture {
                                     ? Bytes.class
                                     : failure.getCause().getClass()))
                     .toList();
+            // The timeout of the last call begins only now.
+            long availableMillis = 3_000 + (System.nanoTime() - beganNanos) / 1_000_000;
             List<Class<?>> outcomes =
                     calls.stream().<Class<?>>map(CompletableFuture::join).toList();
             int done = Collections.frequency(outcomes, Bytes.class);
             int unknown = Collections.frequency(outcomes, OutcomeUnknownException.class);
-            assertThat(done).isBetween(10, 150);
+            assertThat(done).isBetween(10, (int) (availableMillis / 20));
             assertThat(unknown).isLessThan(3);
             assertThat(node.store().get(b("slow")).orElseThrow().value().length())
                     .isBetween(done, done + unknown);

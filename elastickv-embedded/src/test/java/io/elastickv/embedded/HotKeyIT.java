@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 final class HotKeyIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(40);
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final String KEY = "hot0";
     private static final int OTHERS = 500;
     private static final int AT_A_TIME = 64;

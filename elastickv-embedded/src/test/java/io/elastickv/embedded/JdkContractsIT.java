@@ -1,6 +1,7 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.google.common.collect.testing.ConcurrentMapTestSuiteBuilder;
@@ -13,7 +14,10 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Watch;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.Flow;
@@ -28,6 +32,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
+import org.reactivestreams.FlowAdapters;
 import org.reactivestreams.tck.TestEnvironment;
 import org.reactivestreams.tck.flow.FlowPublisherVerification;
 
@@ -92,8 +97,7 @@ final class JdkContractsIT {
                         "307_afterSubscriptionIsCancelledAdditionalCancelationsMustBeNops",
                         "309_requestZeroMustSignalIllegalArgumentException",
                         "309_requestNegativeNumberMustSignalIllegalArgumentException",
-                        "312_cancelMustMakeThePublisherToEventuallyStopSignaling",
-                        "313_cancelMustMakeThePublisherEventuallyDropAllReferencesToTheSubscriber")
+                        "312_cancelMustMakeThePublisherToEventuallyStopSignaling")
                 .map(rule -> dynamicTest(rule, () -> {
                     try {
                         Watches.class.getMethod("required_spec" + rule).invoke(new Watches());
@@ -103,13 +107,40 @@ final class JdkContractsIT {
                 }));
     }
 
+    /**
+     * Checks rule 3.13. The TCK's version of this test gives the garbage collector only 100 ms to report the result.
+     */
+    @Test
+    void aCancelledWatchDropsItsSubscriber() throws InterruptedException {
+        Flow.Publisher<Change<String, String>> publisher = new Watches().createFlowPublisher(3);
+        WeakReference<?> subscriber = receiveOneChangeAndCancel(publisher);
+        try {
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(() -> {
+                        System.gc();
+                        return subscriber.refersTo(null);
+                    });
+        } finally {
+            Reference.reachabilityFence(publisher);
+        }
+    }
+
+    private static <T> WeakReference<?> receiveOneChangeAndCancel(Flow.Publisher<T> publisher)
+            throws InterruptedException {
+        TestEnvironment environment = new TestEnvironment(30_000, 50, 50);
+        TestEnvironment.ManualSubscriber<T> subscriber =
+                environment.newManualSubscriber(FlowAdapters.toPublisher(publisher));
+        subscriber.requestNextElement();
+        subscriber.cancel();
+        environment.verifyNoAsyncErrorsNoDelay();
+        return new WeakReference<>(subscriber);
+    }
+
     private final class Watches extends FlowPublisherVerification<Change<String, String>> {
-        /**
-         * Waits 10 s for expected signals, 50 ms for signals that must not occur, and 300 ms before a garbage
-         * collection.
-         */
+        /** Waits 10 s for expected signals, and 50 ms for signals that must not occur. */
         Watches() {
-            super(new TestEnvironment(10_000, 50, 50), 300);
+            super(new TestEnvironment(10_000, 50, 50));
         }
 
         @Override

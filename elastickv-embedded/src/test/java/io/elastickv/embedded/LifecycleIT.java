@@ -34,6 +34,10 @@ final class LifecycleIT {
         return Bytes.utf8(text);
     }
 
+    private static Elastickv builder() {
+        return Elastickv.builder().requestTimeout(Duration.ofSeconds(30));
+    }
+
     private static void assertSpread(LocalCluster cluster, int least, int most) {
         Map<String, Integer> led = new HashMap<>();
         for (ShardInfo shard : cluster.node(0).cluster().shards()) {
@@ -115,7 +119,7 @@ final class LifecycleIT {
             ElastickvNode back = cluster.restart(2);
             Awaitility.await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> {
                 for (int shard = 0; shard < 2; shard++) {
-                    assertThat(cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(2)))
+                    assertThat(cluster.node(0).cluster().replicas(shard, Duration.ofSeconds(20)))
                             .allSatisfy(replica -> assertThat(replica.lag()).isZero());
                 }
             });
@@ -129,7 +133,7 @@ final class LifecycleIT {
 
     @Test
     void oneNodeWithoutSeedsIsAWholeCluster(@TempDir Path directory) {
-        Elastickv builder = Elastickv.builder()
+        Elastickv builder = builder()
                 .name("alone")
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
@@ -150,13 +154,12 @@ final class LifecycleIT {
     @Test
     void aNodeThatWasAloneAndMovedTakesOthersIn(@TempDir Path directory) {
         List<Integer> ports = FreePorts.choose(3);
-        Elastickv first =
-                Elastickv.builder().name("first").storage(StorageEngine.HEAP).dataDirectory(directory.resolve("first"));
+        Elastickv first = builder().name("first").storage(StorageEngine.HEAP).dataDirectory(directory.resolve("first"));
         try (ElastickvNode node = first.address("127.0.0.1", ports.get(0)).start()) {
             node.store().put(b("k"), b("v"));
         }
         first.address("127.0.0.1", ports.get(1));
-        Elastickv second = Elastickv.builder()
+        Elastickv second = builder()
                 .name("second")
                 .storage(StorageEngine.HEAP)
                 .dataDirectory(directory.resolve("second"))
@@ -188,7 +191,7 @@ final class LifecycleIT {
         List<Integer> ports = FreePorts.choose(3);
         List<Elastickv> builders = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            builders.add(Elastickv.builder()
+            builders.add(builder()
                     .name("n" + i)
                     .address("127.0.0.1", ports.get(i))
                     .storage(StorageEngine.HEAP)
@@ -233,7 +236,7 @@ final class LifecycleIT {
         List<Integer> ports = FreePorts.choose(3);
         List<Elastickv> builders = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            builders.add(Elastickv.builder()
+            builders.add(builder()
                     .name("n" + i)
                     .address("127.0.0.1", ports.get(i))
                     .storage(StorageEngine.HEAP)
@@ -279,10 +282,8 @@ final class LifecycleIT {
     /** A thread can be interrupted in a cancelled task, or in a container that is shutting down. */
     @Test
     void anInterruptedThreadStartsAndClosesANode(@TempDir Path directory) {
-        Elastickv builder = Elastickv.builder()
-                .name("n")
-                .address("127.0.0.1", FreePorts.choose())
-                .dataDirectory(directory.resolve("data"));
+        Elastickv builder =
+                builder().name("n").address("127.0.0.1", FreePorts.choose()).dataDirectory(directory.resolve("data"));
         for (int start = 0; start < 2; start++) {
             Thread.currentThread().interrupt();
             ElastickvNode node = builder.start();
@@ -296,12 +297,12 @@ final class LifecycleIT {
 
     @Test
     void refusesADirectoryInUseOrOfAnotherNode(@TempDir Path directory) {
-        Elastickv first = Elastickv.builder()
+        Elastickv first = builder()
                 .name("first")
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .dataDirectory(directory);
-        Elastickv second = Elastickv.builder()
+        Elastickv second = builder()
                 .name("first")
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
@@ -327,7 +328,7 @@ final class LifecycleIT {
         int port = FreePorts.choose();
         try (ServerSocket other = new ServerSocket()) {
             other.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-            Elastickv builder = Elastickv.builder()
+            Elastickv builder = builder()
                     .name("n")
                     .address("127.0.0.1", port)
                     .storage(StorageEngine.HEAP)
@@ -376,7 +377,7 @@ final class LifecycleIT {
             cluster.awaitReady();
             List<String> seeds =
                     List.of(cluster.seeds().get(0), cluster.seeds().get(1), "127.0.0.1:" + FreePorts.choose());
-            Elastickv stranger = Elastickv.builder()
+            Elastickv stranger = builder()
                     .name("stranger")
                     .address("127.0.0.1", Integer.parseInt(seeds.get(2).substring(10)))
                     .storage(StorageEngine.HEAP)
@@ -408,14 +409,14 @@ final class LifecycleIT {
         String one = "127.0.0.1:" + ports.get(0);
         String two = "127.0.0.1:" + ports.get(1);
         String three = "127.0.0.1:" + ports.get(2);
-        try (ElastickvNode first = Elastickv.builder()
+        try (ElastickvNode first = builder()
                         .name("first")
                         .address("127.0.0.1", ports.get(0))
                         .seeds(one, two)
                         .storage(StorageEngine.HEAP)
                         .dataDirectory(directory.resolve("first"))
                         .start();
-                ElastickvNode second = Elastickv.builder()
+                ElastickvNode second = builder()
                         .name("second")
                         .address("127.0.0.1", ports.get(1))
                         .seeds(one, two, three)

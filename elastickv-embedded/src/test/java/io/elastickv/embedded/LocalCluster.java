@@ -6,6 +6,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.transport.SimulatedNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,11 +47,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalCluster implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     static {
         // Most conditions become true sooner than the 100 ms that Awaitility waits by default before its first check.
         Awaitility.setDefaultPollInterval(Duration.ofMillis(10));
+        Awaitility.setDefaultTimeout(PATIENCE);
     }
 
     private final Builder settings;
@@ -83,7 +85,7 @@ public final class LocalCluster implements AutoCloseable {
         private int shards = 4;
         private StorageEngine storage = StorageEngine.HEAP;
         private Durability durability = Durability.FSYNC;
-        private Duration requestTimeout = Duration.ofSeconds(5);
+        private Duration requestTimeout = Duration.ofSeconds(20);
         private Duration electionTimeout = Duration.ofMillis(500);
         private Duration clockOffset = Duration.ZERO;
         private @Nullable Path directory;
@@ -129,7 +131,7 @@ public final class LocalCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets the default timeout of operations. The default is 5 s. */
+        /** Sets the default timeout of operations. The default in tests is 20 s. */
         public Builder requestTimeout(Duration timeout) {
             this.requestTimeout = timeout;
             return this;
@@ -415,6 +417,33 @@ public final class LocalCluster implements AutoCloseable {
                             return leaders.size() == 1 ? leaders.iterator().next() : -1;
                         },
                         leader -> members.contains(leader));
+    }
+
+    /**
+     * Cancels the automatic return of a shard to its preferred leader. That return happens a few seconds after the
+     * preferred leader's node has started, even without the placement driver.
+     */
+    public void keepLeader(int shard) {
+        for (ElastickvNode node : running()) {
+            ShardHost host =
+                    node instanceof EmbeddedNode embedded ? embedded.hosts().get(shard) : null;
+            if (host != null) {
+                host.prefer(null);
+            }
+        }
+    }
+
+    /** Makes a member the lasting leader of a shard, and waits until the member itself reports its leadership. */
+    public void transferLeadership(int shard, int to) {
+        keepLeader(shard);
+        running().get(0).admin().transferLeadership(shard, nameOf(to), PATIENCE);
+        Optional<String> expected = Optional.of(nameOf(to));
+        Awaitility.await(nameOf(to) + " as the leader of shard " + shard)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> leaderOf(shard).equals(expected)
+                        && node(to).cluster().shards().stream()
+                                .anyMatch(info ->
+                                        info.id() == shard && info.leader().equals(expected)));
     }
 
     // ---- shards

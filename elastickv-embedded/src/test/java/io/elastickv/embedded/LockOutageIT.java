@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.Grant;
+import io.elastickv.api.UnavailableException;
 import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,7 +26,10 @@ final class LockOutageIT {
             await().atMost(ServicesFixture.PATIENCE)
                     .ignoreExceptions()
                     .until(() -> follower.leader("nightly").isEmpty());
-            Grant grant = follower.mutex("nightly").acquire();
+            // The short request timeout is meant for the release, but also applies to the acquisition.
+            Grant grant = await().atMost(ServicesFixture.PATIENCE)
+                    .ignoreException(UnavailableException.class)
+                    .until(() -> follower.mutex("nightly").acquire(), Objects::nonNull);
             pair.isolate(leader);
             grant.close();
             pair.heal();

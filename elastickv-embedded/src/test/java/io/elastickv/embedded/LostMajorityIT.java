@@ -11,6 +11,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.NodeInfo;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import java.time.Duration;
@@ -36,6 +37,16 @@ class LostMajorityIT {
         for (int i = 0; i < 20; i++) {
             store.put(Bytes.utf8(prefix + i), Bytes.utf8(prefix));
         }
+    }
+
+    /** A write is acknowledged by any two replicas, so the surviving node might otherwise miss the last writes. */
+    private static void putAndAwaitOnFirstNode(LocalCluster cluster, String prefix) {
+        put(cluster, 0, prefix);
+        await().atMost(PATIENCE)
+                .until(() -> IntStream.range(0, 20)
+                        .allMatch(i -> cluster.store(0)
+                                .get(Bytes.utf8(prefix + i), ReadConsistency.local())
+                                .isPresent()));
     }
 
     private static long found(LocalCluster cluster, int via, String prefix) {
@@ -64,7 +75,7 @@ class LostMajorityIT {
     @Test
     void theClusterGoesOnFromTheLastDirectoryWhenTheOthersComeBackEmpty() {
         try (LocalCluster cluster = start()) {
-            put(cluster, 0, "before");
+            putAndAwaitOnFirstNode(cluster, "before");
             for (int i : List.of(1, 2)) {
                 cluster.crash(i);
                 cluster.wipe(i);
@@ -163,7 +174,7 @@ class LostMajorityIT {
     @Test
     void whoWasInterruptedGoesOnWhenItIsAskedAgain() {
         try (LocalCluster cluster = start()) {
-            put(cluster, 0, "before");
+            putAndAwaitOnFirstNode(cluster, "before");
             cluster.crash(1);
             cluster.crash(2);
             cluster.stop(0);
@@ -186,7 +197,7 @@ class LostMajorityIT {
     @Test
     void whoWasGivenUpAndComesBackWithItsDataIsRefused() {
         try (LocalCluster cluster = start()) {
-            put(cluster, 0, "before");
+            putAndAwaitOnFirstNode(cluster, "before");
             LossWitness.prepare(cluster);
             cluster.isolate(0);
             LossWitness witness = LossWitness.write(cluster.node(1));

@@ -20,7 +20,11 @@ import org.junit.jupiter.api.Timeout;
 class ListenerAtStartIT {
     @Test
     void listenersCanBeRegisteredBeforeTheClusterHasFormed() {
-        try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
+        // Each registration waits for the request timeout.
+        try (LocalCluster cluster = LocalCluster.builder()
+                .shards(2)
+                .requestTimeout(Duration.ofSeconds(5))
+                .startAndAwaitReady()) {
             for (int i = 0; i < 3; i++) {
                 cluster.stop(i);
                 cluster.wipe(i);
