@@ -44,15 +44,16 @@
             <artifactId>elastickv-codecs</artifactId>
             <version>${project.version}</version>
         </dependency>
-        <dependency>
-            <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-shedlock</artifactId>
-            <version>${project.version}</version>
-        </dependency>
+        <!-- This dependency comes before elastickv-shedlock, so that it determines the version of shedlock-core. -->
         <dependency>
             <groupId>net.javacrumbs.shedlock</groupId>
             <artifactId>shedlock-spring</artifactId>
             <version>${shedlock.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-shedlock</artifactId>
+            <version>${project.version}</version>
         </dependency>
         <dependency>
             <groupId>org.springframework.boot</groupId>
