@@ -103,6 +103,13 @@ class SpringCacheIT {
             assertThat(b.later("tea", "1").join()).isNull();
             b.forget("tea");
             assertThat(a.later("tea", "2").join()).isEqualTo("2");
+            // The result of a future is stored in the background, and only the same node sees it at once.
+            assertThat(a.plain("tea", "3")).isEqualTo("2");
+            await().atMost(PATIENCE)
+                    .until(() -> second.getBean(CacheManager.class)
+                                    .getCache("prices")
+                                    .get("tea")
+                            != null);
             assertThat(b.plain("tea", "3")).isEqualTo("2");
             assertThatThrownBy(() -> a.once("rum", () -> {
                         throw new IOException();
