@@ -126,8 +126,9 @@ final class MapsIT extends ServicesFixture {
         numbers(node, "stuck").putAll(entries(2_000));
         try (Grant asIfAnotherNodeEvicted =
                 client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
-            // A write that waited for its whole timeout would throw an exception.
-            await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 500);
+            // Once the node has counted the entries, a write waits for half of its timeout. A write that waited for
+            // its whole timeout would throw an exception.
+            await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 2_900);
             assertThat(millisOf(() -> node.store()
                             .withTimeout(Duration.ofSeconds(6))
                             .transact(tx -> {

@@ -262,11 +262,14 @@ final class MembershipIT {
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
             cluster.awaitLeaderAmong(0, Set.of(0, 1));
-            assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
-                    .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining(
-                            "there is still a replica on node n1 after PT1S: without node n1, only 1 of 2 replicas"
-                                    + " could vote now, which is not a majority");
+            // The error names this reason only if a leader has answered within the second. If any call removed the
+            // replica, all later calls would fail with another exception.
+            Awaitility.await()
+                    .atMost(PATIENCE)
+                    .untilAsserted(() -> assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
+                            .isInstanceOf(UnavailableException.class)
+                            .hasMessageContaining("there is still a replica on node n1 after PT1S: without node n1,"
+                                    + " only 1 of 2 replicas could vote now, which is not a majority"));
             view.removeReplica(0, "n2", PATIENCE);
             cluster.restart(2);
             cluster.restart(3);

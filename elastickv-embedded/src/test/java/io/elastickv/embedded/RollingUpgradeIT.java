@@ -42,15 +42,21 @@ final class RollingUpgradeIT {
         String next = buildNextVersion().toString();
         try (ProcessCluster cluster = new ProcessCluster(directory, "128m", settings)) {
             ClusterAdmin admin = cluster.client().admin();
+            // A new cluster serves before it has activated its version, and an earlier hold would prevent that.
+            await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == NEXT - 1);
             admin.holdUpgrade(PATIENCE);
             try (SteadyLoad load = new SteadyLoad(cluster.client())) {
                 settings.put("patch", next);
                 replaceAll(cluster, load);
                 assertThat(cluster.member(0).ask(NEW_COMMAND).join())
                         .contains("UnavailableException", "needs all nodes on the next release");
-                assertThat(admin.upgradeStatus(PATIENCE))
-                        .isEqualTo(new UpgradeStatus(
-                                NEXT - 1, true, Map.of("client", NEXT - 1, "p0", NEXT, "p1", NEXT, "p2", NEXT)));
+                // The status lists only the nodes that are reachable at that moment.
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(admin.upgradeStatus(PATIENCE))
+                                .isEqualTo(new UpgradeStatus(
+                                        NEXT - 1,
+                                        true,
+                                        Map.of("client", NEXT - 1, "p0", NEXT, "p1", NEXT, "p2", NEXT))));
                 settings.remove("patch");
                 replaceAll(cluster, load);
                 load.stopAndCheck("to the next version and back");

@@ -8,11 +8,11 @@ import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.ScalingPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +29,7 @@ final class ScalingIT {
 
     private final Map<String, ElastickvNode> nodes = new ConcurrentHashMap<>();
     private final AtomicInteger names = new AtomicInteger(1);
-    private final List<Integer> ports = FreePorts.choose(4);
+    private final int firstPort = FreePorts.choose();
 
     private final NodeProvisioner provisioner = new NodeProvisioner() {
         @Override
@@ -41,9 +41,11 @@ final class ScalingIT {
 
         @Override
         public void nodeReleased(String node) {
-            ElastickvNode released = nodes.remove(node);
+            ElastickvNode released = nodes.get(node);
             if (released != null) {
+                // The test ends and deletes the directories soon after the removal from the map.
                 released.close();
+                nodes.remove(node);
             }
         }
     };
@@ -52,8 +54,10 @@ final class ScalingIT {
         String name = "n" + number;
         Elastickv builder = Elastickv.builder()
                 .name(name)
-                .address("127.0.0.1", ports.get(number - 1))
+                .address("127.0.0.1", number == 1 ? firstPort : FreePorts.choose())
                 .storage(StorageEngine.HEAP)
+                // Three nodes need more than 120 writes per second, which one writer may not reach on a slow disk.
+                .durability(Durability.MEMORY)
                 .replicationFactor(1)
                 .requestTimeout(PATIENCE)
                 .shards(4)
@@ -64,7 +68,7 @@ final class ScalingIT {
                                 100, 0.6, 1, 3, Duration.ofSeconds(2), Duration.ofSeconds(2), Duration.ofSeconds(4)),
                         provisioner);
         if (number > 1) {
-            builder.join("127.0.0.1:" + ports.get(0));
+            builder.join("127.0.0.1:" + firstPort);
         }
         nodes.put(name, builder.start());
     }
@@ -79,6 +83,8 @@ final class ScalingIT {
             while (busy.get()) {
                 first.store().put(Bytes.utf8("k" + written.get() % 500), Bytes.utf8("v" + written.get()));
                 written.incrementAndGet();
+                // Limits the rate, because the average of a higher load takes longer to decay.
+                LockSupport.parkNanos(1_000_000);
             }
         });
         load.start();

@@ -66,7 +66,9 @@ final class SessionsIT extends ServicesFixture {
         assertThat(mutex.tryAcquireAsync(1, Duration.ofMillis(20)).get()).isEmpty();
         holder.closeAsync().get();
         last.get().close();
-        assertThat(locks("cancelled")).isEmpty();
+        // A request that has timed out waits only briefly for its ticket to be removed.
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(locks("cancelled")).isEmpty());
     }
 
     @Test

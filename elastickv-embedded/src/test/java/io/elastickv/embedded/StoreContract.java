@@ -528,7 +528,13 @@ abstract class StoreContract {
             assertThat(location.slot()).isEqualTo(KeySlot.of(key));
             assertThat(cluster.node(0).cluster().shards().get(location.shard()).owns(location.slot()))
                     .isTrue();
-            assertThat(location.leader()).isPresent().isEqualTo(cluster.leaderOf(location.shard()));
+            // The views of the nodes differ while a leadership changes.
+            Awaitility.await()
+                    .pollDelay(Duration.ZERO)
+                    .untilAsserted(() -> assertThat(
+                                    cluster.node(1).cluster().explain(key).leader())
+                            .isPresent()
+                            .isEqualTo(cluster.leaderOf(location.shard())));
             assertThat(location.epoch()).isPositive();
         }
     }

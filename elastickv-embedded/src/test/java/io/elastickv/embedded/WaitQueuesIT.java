@@ -1,13 +1,13 @@
 package io.elastickv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.command.Command;
@@ -70,6 +70,7 @@ final class WaitQueuesIT extends ServicesFixture {
     @Test
     void blockedWritesAreAppliedInArrivalOrderAfterSeveralAttempts() {
         Bytes key = b("order");
+        long term = termOf(key);
         List<CompletableFuture<Long>> increments = new ArrayList<>();
         try (Prepared unused = new Prepared(key)) {
             for (ElastickvNode through : allNodes()) {
@@ -79,7 +80,21 @@ final class WaitQueuesIT extends ServicesFixture {
             long retries = client.callMetrics().retries();
             await().atMost(PATIENCE).until(() -> client.callMetrics().retries() >= retries + 2);
         }
-        assertThat(increments).extracting(CompletableFuture::join).containsExactly(101L, 102L, 103L, 104L);
+        List<Long> results = increments.stream().map(CompletableFuture::join).toList();
+        assertThat(results).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
+        // The queue exists only in the leader's memory, so the order holds only within one term.
+        if (termOf(key) == term) {
+            assertThat(results).isSorted();
+        }
+    }
+
+    /** Returns the highest term of the key's shard that any member knows. */
+    private long termOf(Bytes key) {
+        return cluster.running().stream()
+                .mapToLong(
+                        member -> member.cluster().shardOfSlot(KeySlot.of(key)).term())
+                .max()
+                .orElseThrow();
     }
 
     @Test
@@ -88,14 +103,19 @@ final class WaitQueuesIT extends ServicesFixture {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
+            // The leader's last answer is due 250 ms before the deadline. A stall at that moment makes the outcome
+            // unknown, so each node sends two writes whose deadlines are far apart.
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
-                    .map(through -> through.store().withTimeout(Duration.ofSeconds(4)))
-                    .map(store -> store.async().put(key, value))
+                    .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
+                            .map(timeout ->
+                                    through.store().withTimeout(timeout).async().put(key, value))
+                            .toList())
                     .toList()
-                    .forEach(put -> assertThatThrownBy(put::join)
-                            .cause()
-                            .isInstanceOf(UnavailableException.class)
-                            .hasMessageContaining("locked by a transaction"));
+                    .forEach(puts -> assertThat(puts.stream().map(Failures::of).toList())
+                            .hasOnlyElementsOfTypes(UnavailableException.class, OutcomeUnknownException.class)
+                            .anySatisfy(failure -> assertThat(failure)
+                                    .isInstanceOf(UnavailableException.class)
+                                    .hasMessageContaining("locked by a transaction")));
         }
         assertThat(client.store().increment(key, 1)).isEqualTo(101);
         assertThat(node.metrics().logBytes() - logBytes).isLessThan(value.length());
