@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
@@ -91,6 +92,8 @@ final class LargeSlotMergeIT {
                 ElastickvNode client = cluster.startClient("client")) {
             KeyValueStore store = client.store().withTimeout(PATIENCE);
             awaitVersion(client, ClusterVersion.CURRENT);
+            // Otherwise, the planner could split a shard to spread the load of the busy slot.
+            client.admin().setAutomation(Automation.OFF, PATIENCE);
             fill(store, MANY_KEYS, 20);
             CompletableFuture<?> merge =
                     CompletableFuture.runAsync(() -> client.admin().mergeShards(0, PATIENCE), threads);

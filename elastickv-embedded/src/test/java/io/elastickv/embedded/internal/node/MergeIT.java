@@ -173,7 +173,11 @@ final class MergeIT {
     /** No shard serves the slots during the transfer, so the transfer must not wait for the placement driver. */
     @Test
     void whatIsGivenIsSentAtOnceToWhoTakesItIn() {
-        try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
+        // The slots are sent only once, so the leaders must keep their roles even if the machine stalls.
+        try (LocalCluster cluster = LocalCluster.builder()
+                .shards(2)
+                .electionTimeout(Duration.ofSeconds(5))
+                .startAndAwaitReady()) {
             give(cluster, 1, 0, 2, 12000, () -> leader(cluster, 0).name());
             Awaitility.await("the slots are taken in")
                     .atMost(PATIENCE)

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -56,9 +59,22 @@ class QuiescenceIT {
     void replicasAreNotReportedAsSilent() {
         Duration idle = ELECTION.multipliedBy(4);
         awaitQuiescence(idle);
-        assertThat(cluster.node(follower).cluster().replicas(0, PATIENCE))
+        ClusterView view = cluster.node(follower).cluster();
+
+        long startNanos = System.nanoTime();
+        List<ReplicaInfo> replicas = view.replicas(0, PATIENCE);
+        if (System.nanoTime() - startNanos < ELECTION.toNanos() / 2) {
+            assertContactWithin(idle, replicas);
+        } else {
+            // The leader waits only half an election timeout for a stalled follower, and then reports it as silent.
+            await().atMost(PATIENCE).untilAsserted(() -> assertContactWithin(idle, view.replicas(0, PATIENCE)));
+        }
+    }
+
+    private static void assertContactWithin(Duration time, List<ReplicaInfo> replicas) {
+        assertThat(replicas)
                 .hasSize(3)
-                .allSatisfy(replica -> assertThat(replica.sinceLastContact()).isLessThan(idle));
+                .allSatisfy(replica -> assertThat(replica.sinceLastContact()).isLessThan(time));
     }
 
     @Test

@@ -149,13 +149,14 @@ final class SplitIT {
             cluster.restart(away);
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
-            // One snapshot for each shard, plus one for the catalog if the catalog changed meanwhile.
+            // Each shard needs a snapshot. There is no upper bound: the catalog may need a snapshot too, and with this
+            // log limit, a new leader discards its log without regard to the snapshots that its predecessor has served.
             Awaitility.await()
                     .atMost(SplitCluster.PATIENCE)
                     .pollDelay(Duration.ZERO)
                     .untilAsserted(() -> assertThat(
                                     node(cluster, away).checkpointCounts().installed())
-                            .isBetween(2L, 3L));
+                            .isGreaterThanOrEqualTo(2));
             for (int i = 0; i < 3; i++) {
                 cluster.crash(i);
             }
