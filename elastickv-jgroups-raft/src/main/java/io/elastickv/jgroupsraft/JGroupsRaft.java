@@ -11,6 +11,7 @@ import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jgroups.JChannel;
 
 /**
@@ -140,6 +141,11 @@ public final class JGroupsRaft extends ReplicationEngine {
      */
     public JGroupsRaft clusterName(String name) {
         return new JGroupsRaft(settings.withClusterName(Objects.requireNonNull(name, "clusterName")));
+    }
+
+    /** Sets the clock that measures how long a founding member has listened for other nodes. For tests only. */
+    JGroupsRaft foundingClock(LongSupplier nanos) {
+        return new JGroupsRaft(settings.withFoundingClock(nanos));
     }
 
     /**

@@ -11,6 +11,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.Elastickv;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.SHARED_LOOPBACK;
 import org.junit.jupiter.api.Test;
@@ -23,8 +24,10 @@ class MistakenStartsIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
 
-    /** Longer than the time for which a founder listens for other nodes. */
+    /** Long enough for a node that has finished listening for other nodes to found a cluster. */
     private static final Duration FOUNDING = Duration.ofSeconds(2);
+
+    private final AtomicLong foundingNanos = new AtomicLong();
 
     @TempDir
     Path directory;
@@ -35,15 +38,27 @@ class MistakenStartsIT {
                 .hasMessageContaining(reason);
     }
 
+    /** Returns an engine whose only founding member keeps listening until {@link #assertDoesNotFound} is called. */
+    private JGroupsRaft listeningFounder(String name) {
+        return JGroupsRaft.members(name).foundingClock(foundingNanos::get);
+    }
+
+    /** Waits until the node has noticed the mistake, ends its listening, and checks that it founds no cluster. */
+    private void assertDoesNotFound(ElastickvNode node, String reason) {
+        await().atMost(PATIENCE).untilAsserted(() -> assertNotReady(node, Duration.ofMillis(10), reason));
+        foundingNanos.set(Duration.ofHours(1).toNanos());
+        assertNotReady(node, FOUNDING, reason);
+    }
+
     @Test
     void aSecondNodeWithTheNameOfTheOnlyFounderDoesNotFoundAnEmptyCluster() {
         try (NamedNodes nodes = new NamedNodes(directory, 3)) {
             nodes.found("a");
-            try (ElastickvNode twin = nodes.builder("c", "a").name("a").start()) {
-                assertNotReady(twin, FOUNDING, "");
-                await().atMost(PATIENCE)
-                        .untilAsserted(
-                                () -> assertNotReady(twin, Duration.ofMillis(10), "two running nodes are named a"));
+            try (ElastickvNode twin = nodes.builder("c", "a")
+                    .name("a")
+                    .replication(listeningFounder("a"))
+                    .start()) {
+                assertDoesNotFound(twin, "two running nodes are named a");
                 nodes.get("a").store().put(KEY, KEY);
             }
         }
@@ -54,9 +69,9 @@ class MistakenStartsIT {
         try (NamedNodes nodes = new NamedNodes(directory, 3)) {
             // Node "a" cannot found a cluster yet, so the outcome does not depend on the timing of the starts.
             nodes.start(nodes.builder("a", "a").seeds().join("127.0.0.1:" + nodes.portOf("b")));
-            ElastickvNode b = nodes.start("b", "b");
+            ElastickvNode b = nodes.start(nodes.builder("b", "b").replication(listeningFounder("b")));
 
-            assertNotReady(b, FOUNDING, "disagree about the founding members");
+            assertDoesNotFound(b, "disagree about the founding members");
         }
     }
 

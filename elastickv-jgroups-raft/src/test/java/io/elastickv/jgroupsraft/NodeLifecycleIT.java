@@ -101,7 +101,10 @@ class NodeLifecycleIT {
             }
             nodes.stop("a");
 
-            ElastickvNode a = nodes.start(nodes.builder("a", "a").dataDirectory(directory.resolve("empty")));
+            // The founder listens for only a second, so its clock stands still in case the machine stalls.
+            ElastickvNode a = nodes.start(nodes.builder("a", "a")
+                    .replication(JGroupsRaft.members("a").foundingClock(() -> 0))
+                    .dataDirectory(directory.resolve("empty")));
             assertThat(a.store().get(KEY)).isPresent();
             assertThat(a.cluster().clusterId())
                     .isEqualTo(nodes.get("b").cluster().clusterId());

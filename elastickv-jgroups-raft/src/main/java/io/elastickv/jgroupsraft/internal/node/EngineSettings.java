@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import org.jgroups.JChannel;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +19,14 @@ import org.jspecify.annotations.Nullable;
  * @param stack the resource or file that contains a JGroups configuration, or null
  * @param channel the application's channel, or null
  * @param clusterName the name of the JGroups cluster
+ * @param foundingClock the monotonic clock that measures how long a founding member has listened for other nodes
  */
 public record EngineSettings(
         List<String> members,
         @Nullable String stack,
         @Nullable JChannel channel,
-        String clusterName) {
+        String clusterName,
+        LongSupplier foundingClock) {
 
     private static final int MAX_CLUSTER_NAME_LENGTH = 255;
 
@@ -57,7 +60,7 @@ public record EngineSettings(
         if (sorted.isEmpty()) {
             throw new IllegalArgumentException("members = []: pass the name of at least one founding member");
         }
-        return new EngineSettings(List.copyOf(sorted), null, null, RaftChannel.DEFAULT_CLUSTER_NAME);
+        return new EngineSettings(List.copyOf(sorted), null, null, RaftChannel.DEFAULT_CLUSTER_NAME, System::nanoTime);
     }
 
     /** Returns where the node's channel comes from. */
@@ -75,16 +78,21 @@ public record EngineSettings(
 
     /** Returns these settings with a JGroups configuration. */
     public EngineSettings withStack(String xmlResourceOrFile) {
-        return new EngineSettings(members, xmlResourceOrFile, channel, clusterName);
+        return new EngineSettings(members, xmlResourceOrFile, channel, clusterName, foundingClock);
     }
 
     /** Returns these settings with the application's channel. */
     public EngineSettings withChannel(JChannel given) {
-        return new EngineSettings(members, stack, given, clusterName);
+        return new EngineSettings(members, stack, given, clusterName, foundingClock);
     }
 
     /** Returns these settings with another name of the JGroups cluster. */
     public EngineSettings withClusterName(String name) {
-        return new EngineSettings(members, stack, channel, name);
+        return new EngineSettings(members, stack, channel, name, foundingClock);
+    }
+
+    /** Returns these settings with another clock for the founding. */
+    public EngineSettings withFoundingClock(LongSupplier nanos) {
+        return new EngineSettings(members, stack, channel, clusterName, nanos);
     }
 }

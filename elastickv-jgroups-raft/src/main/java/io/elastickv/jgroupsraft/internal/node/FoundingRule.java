@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Decides whether a node with an empty data directory may take part in founding a cluster. The protocol already
@@ -20,6 +21,7 @@ final class FoundingRule implements BooleanSupplier {
     private final List<String> founders;
     private final boolean joins;
     private final long listeningNanos;
+    private final LongSupplier nanos;
     private volatile long connectedNanos;
     private volatile boolean connected;
 
@@ -34,17 +36,18 @@ final class FoundingRule implements BooleanSupplier {
                 || contacts.discovery() != null
                 || contacts.seeds().size() > settings.members().size();
         this.listeningNanos = mayFindOthers ? LISTENING_NANOS : 0;
+        this.nanos = settings.foundingClock();
     }
 
     /** Records that the channel is connected. */
     void connected() {
-        connectedNanos = System.nanoTime();
+        connectedNanos = nanos.getAsLong();
         connected = true;
     }
 
     @Override
     public boolean getAsBoolean() {
-        if (joins || !connected || System.nanoTime() - connectedNanos < listeningNanos) {
+        if (joins || !connected || nanos.getAsLong() - connectedNanos < listeningNanos) {
             return false;
         }
         return channel.allPeersMatch(this::permitsFounding);

@@ -170,7 +170,8 @@ class DefaultStackTest {
         Endpoint a = start("a", 0);
         Endpoint first = start("b", 1);
         awaitTogether(a, first);
-        Endpoint second = start("b", 2);
+        // A merge of two views could put the second node before the first.
+        Endpoint second = start(new Endpoint("b", network(ports.get(2), ports)).joiningPatiently());
 
         eventually()
                 .until(() -> !second.channel.problems().isEmpty()

@@ -20,6 +20,8 @@ import org.awaitility.core.ConditionFactory;
 import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.View;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.stack.Protocol;
 
 /** A channel that has a recording protocol in place of the Raft protocols, and serves two RPC methods. */
@@ -41,6 +43,14 @@ final class Endpoint implements AutoCloseable {
         final Queue<Message> messages = new ConcurrentLinkedQueue<>();
         final Queue<Object> signsOfLife = new ConcurrentLinkedQueue<>();
         volatile View view;
+        private boolean joinsPatiently;
+
+        @Override
+        public void start() {
+            if (joinsPatiently) {
+                RAFT.<GMS>findProtocol(GMS.class, this, true).setJoinTimeout(PATIENCE.toMillis());
+            }
+        }
 
         @Override
         public Object up(Message message) {
@@ -111,6 +121,12 @@ final class Endpoint implements AutoCloseable {
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(bytes);
         return bytes;
+    }
+
+    /** Makes this endpoint wait for a stalled coordinator, instead of creating a view that must be merged later. */
+    Endpoint joiningPatiently() {
+        top.joinsPatiently = true;
+        return this;
     }
 
     Endpoint connect() {
