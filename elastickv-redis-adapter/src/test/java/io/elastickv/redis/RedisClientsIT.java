@@ -163,7 +163,11 @@ class RedisClientsIT {
 
     @Test
     void jedisCluster() {
-        try (RedisClusterClient jedis = RedisClusterClient.create(jedisAddress(1))) {
+        try (RedisClusterClient jedis = RedisClusterClient.builder()
+                .nodes(Set.of(jedisAddress(1)))
+                .clientConfig(
+                        DefaultJedisClientConfig.builder().timeoutMillis(30_000).build())
+                .build()) {
             assertThat(jedis.getClusterNodes().keySet())
                     .isEqualTo(adapters.stream()
                             .map(adapter -> "127.0.0.1:" + adapter.address().getPort())

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Replays every recorded command and compares the replies byte for byte. A subclass supplies the node to test. */
@@ -38,6 +39,15 @@ abstract class RedisCommandsContract {
     Stream<DynamicTest> repliesAreThoseOfRedis() throws IOException {
         return RecordedReplies.blocks().stream()
                 .map(block -> DynamicTest.dynamicTest(block.name(), () -> check(block)));
+    }
+
+    /** The recorded reply allows any number, because Redis replies 1 if its clock has just reached the next second. */
+    @Test
+    void theIdleTimeIsZero() throws IOException {
+        try (RawClient client = new RawClient(adapter.address())) {
+            client.inline("SET idle v");
+            assertThat(client.inline("OBJECT IDLETIME idle")).isEqualTo(":0\r\n");
+        }
     }
 
     private void check(RecordedReplies.Block block) throws IOException {

@@ -1,6 +1,7 @@
 package io.elastickv.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
@@ -68,7 +69,10 @@ class RedisOnClusterIT extends RedisCommandsContract {
                 assertThat(clients.get((i + 1) % 3).command("GET", "k" + i)).endsWith("\r\nv" + i + "\r\n");
             }
             assertThat(clients.get(2).command("DBSIZE")).isEqualTo(":200\r\n");
-            assertThat(clients.get(0).command("CLUSTER", "INFO")).contains("cluster_state:ok");
+            // The state is "fail" while a shard changes its leader.
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(clients.get(0).command("CLUSTER", "INFO"))
+                            .contains("cluster_state:ok"));
             assertThat(clients.get(0).command("WAIT", "1", "0")).isEqualTo(":1\r\n");
             clients.get(1).send(RawClient.array("INCR", "n").repeat(1000));
             for (int i = 1; i <= 1000; i++) {

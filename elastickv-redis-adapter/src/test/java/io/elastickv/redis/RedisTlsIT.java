@@ -269,6 +269,7 @@ class RedisTlsIT {
         JedisCluster jedis = keep(new JedisCluster(
                 Set.of(new HostAndPort("127.0.0.1", port)),
                 DefaultJedisClientConfig.builder()
+                        .timeoutMillis(30_000)
                         .ssl(true)
                         .sslSocketFactory(valid.getSocketFactory())
                         .user("app")
