@@ -8,6 +8,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.LostMajority;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -198,7 +199,7 @@ class AllLostPowerIT {
     private void writtenBack(int i, Predicate<Path> which) throws IOException {
         Path from = cluster.directoryOf(i);
         Path to = disks.resolve(Integer.toString(i));
-        try (Stream<Path> files = Files.walk(from)) {
+        try (Stream<Path> files = tree(from)) {
             // The node is running, so a temporary file may be renamed before it can be copied.
             for (Path file : files.filter(which)
                     .filter(each -> !each.toString().endsWith(".tmp"))
@@ -211,6 +212,14 @@ class AllLostPowerIT {
                 }
             }
         }
+    }
+
+    /** Like {@link Files#walk}, but does not fail if a file disappears during the walk. */
+    private static Stream<Path> tree(Path root) {
+        File[] children = root.toFile().listFiles();
+        return children == null
+                ? Stream.of(root)
+                : Stream.concat(Stream.of(root), Stream.of(children).flatMap(child -> tree(child.toPath())));
     }
 
     private void powerCut(int... members) {

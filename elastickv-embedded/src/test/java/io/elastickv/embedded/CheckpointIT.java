@@ -369,8 +369,9 @@ class CheckpointIT {
             awaitAgreement(cluster, expected);
             cluster.stop(2);
             List<Path> manifests = checkpointFiles(cluster, 2, name -> name.endsWith(".manifest"));
-            assertThat(manifests).hasSize(2);
-            flip(manifests.get(1));
+            // The stop may interrupt a checkpoint that has written its manifest but has not deleted the oldest one.
+            assertThat(manifests).hasSizeBetween(2, 3);
+            flip(manifests.get(manifests.size() - 1));
             cluster.restart(2);
             cluster.awaitReady();
             awaitAgreement(cluster, expected);
@@ -385,6 +386,13 @@ class CheckpointIT {
         SplittableRandom random = new SplittableRandom(5);
         Map<Bytes, Bytes> expected = new HashMap<>();
         try (LocalCluster cluster = small(3, 1).startAndAwaitReady()) {
+            // These values are too small to cause a checkpoint, so every later checkpoint contains all keys.
+            fill(
+                    cluster.store(0),
+                    random,
+                    IntStream.range(0, 300).mapToObj(CheckpointIT::key).toList(),
+                    1,
+                    expected);
             fillUntilTheLogNeedsACheckpoint(cluster, random, expected, 2);
             awaitAgreement(cluster, expected);
             Map<Bytes, VersionedValue> agreed = localContents(cluster.node(0), expected.keySet());

@@ -61,11 +61,12 @@ class ClusterListenerIT {
                 node.admin().drainNode(other.name(), PATIENCE);
             }
             node.admin().setAutomation(Automation.OFF, PATIENCE);
-            await().untilAsserted(() -> assertThat(events)
-                    .containsOnlyOnce(
-                            new ClusterEvent.MemberAdded("b", "127.0.0.1:" + second),
-                            new ClusterEvent.MemberRemoved("b"),
-                            new ClusterEvent.AutomationChanged(Automation.REPAIRS, Automation.OFF)));
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(events)
+                            .containsOnlyOnce(
+                                    new ClusterEvent.MemberAdded("b", "127.0.0.1:" + second),
+                                    new ClusterEvent.MemberRemoved("b"),
+                                    new ClusterEvent.AutomationChanged(Automation.REPAIRS, Automation.OFF)));
             assertThat(events)
                     .contains(new ClusterEvent.NodeReachable("b"))
                     .anyMatch(event -> event instanceof ClusterEvent.OperationEnded end

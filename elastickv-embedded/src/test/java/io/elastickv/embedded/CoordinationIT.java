@@ -58,8 +58,10 @@ final class CoordinationIT extends ServicesFixture {
     void nobodyOvertakesWhoWaits() throws Exception {
         DistributedSemaphore permits = client.coordination().semaphore("pool", 3);
         Grant two = permits.acquire(2);
-        assertThat(permits.tryAcquire(2, Duration.ofMillis(50))).isEmpty();
         permits.tryAcquire(Duration.ZERO).orElseThrow().close();
+        assertThat(permits.tryAcquire(2, Duration.ofMillis(50))).isEmpty();
+        // A call that gives up leaves the queue, but may return before a slow shard has confirmed that.
+        permits.tryAcquire(PATIENCE).orElseThrow().close();
         CompletableFuture<Grant> three = inThread(() -> permits.acquire(3));
         await().until(() -> {
             Optional<Grant> one = permits.tryAcquire(Duration.ZERO);
@@ -207,6 +209,7 @@ final class CoordinationIT extends ServicesFixture {
 
         try (ElastickvNode restored = Elastickv.builder()
                 .name("restored")
+                .requestTimeout(PATIENCE)
                 .port(FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .dataDirectory(directory.resolve("data"))

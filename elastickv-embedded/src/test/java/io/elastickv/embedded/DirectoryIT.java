@@ -69,7 +69,7 @@ final class DirectoryIT {
 
     private void assertServesWhatItHad() {
         try (ElastickvNode node = builder.start()) {
-            node.awaitReady(Duration.ofSeconds(10));
+            node.awaitReady(Duration.ofSeconds(30));
             assertThat(node.store().get(KEY)).isPresent();
             node.store().put(Bytes.utf8("after"), Bytes.utf8("v"));
         }

@@ -46,6 +46,7 @@ final class DirectoryOwnerIT {
                 .address("127.0.0.1", FreePorts.choose())
                 .storage(StorageEngine.HEAP)
                 .shards(2)
+                .requestTimeout(Duration.ofSeconds(30))
                 .dataDirectory(directory);
         TestEngine.underTest().select(builder, List.of("n"));
         return builder;

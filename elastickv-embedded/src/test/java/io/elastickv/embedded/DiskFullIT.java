@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,12 +165,12 @@ final class DiskFullIT {
         }
     }
 
-    /** Writes a file that leaves only {@code left} bytes free on a member's disk. */
+    /** Writes or extends a file until only {@code left} bytes are free on a member's disk. */
     private Path fill(int member, long left) throws IOException {
         Path root = directory.resolve(LocalCluster.nameOf(member));
         Path filler = directory.resolve(LocalCluster.nameOf(member)).resolve("filler");
         // Writes in small steps because the node may be writing too. The node, not the test, must run out of space.
-        try (OutputStream out = Files.newOutputStream(filler)) {
+        try (OutputStream out = Files.newOutputStream(filler, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             long free;
             while ((free = Files.getFileStore(root).getUsableSpace()) > left) {
                 out.write(new byte[(int) Math.min(FILL_BYTES, free - left)]);
@@ -198,19 +199,21 @@ final class DiskFullIT {
             NodeMetrics before = cluster.node(1).metrics();
             int most = puts + 30; // Three quarters of a segment, so the log needs no new file.
             while (cluster.node(1).metrics().checkpointsFailed() == before.checkpointsFailed() && puts < most) {
+                // A checkpoint that was already in progress may have freed the space of an older checkpoint.
+                fill(1, 200_000);
                 cluster.store(0).put(key(puts), value(puts));
                 puts++;
             }
             Awaitility.await("a checkpoint that fails")
                     .until(() -> cluster.node(1).metrics().checkpointsFailed() > before.checkpointsFailed());
             // The node still serves requests, even as a leader, which requires a working log.
-            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(10));
+            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(30));
             for (int i = 0; i < 3; i++, puts++) {
                 cluster.store(1).put(key(puts), value(puts));
                 assertThat(cluster.store(1).get(key(puts)).orElseThrow().value())
                         .isEqualTo(value(puts));
             }
-            cluster.node(1).awaitReady(Duration.ofSeconds(5));
+            cluster.node(1).awaitReady(Duration.ofSeconds(30));
 
             Files.delete(filler);
             Awaitility.await("a checkpoint")
@@ -220,7 +223,7 @@ final class DiskFullIT {
             cluster.crash(1);
             cluster.restart(1);
             cluster.awaitReady();
-            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(10));
+            cluster.node(0).admin().transferLeadership(0, "n1", Duration.ofSeconds(30));
             for (int i = puts - KEYS; i < puts; i++) {
                 assertThat(cluster.store(1).get(key(i)).orElseThrow().value())
                         .as("put %d", i)

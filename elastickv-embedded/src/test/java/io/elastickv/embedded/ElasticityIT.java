@@ -82,7 +82,9 @@ final class ElasticityIT {
                         shard.replicas().size() == copies && shard.leader().isPresent());
     }
 
-    private static void assertLinearizable(List<Operation> history, long seed, long least) {
+    private static void assertLinearizable(RegisterLoad load, long seed, long least) {
+        load.awaitTotal(least);
+        List<Operation> history = load.stop();
         Verdict verdict = new LinearizabilityChecker().check(history);
         long ok = history.stream()
                 .filter(operation -> operation.outcome() == Operation.Outcome.OK)
@@ -127,7 +129,7 @@ final class ElasticityIT {
                                 .noneMatch(info -> info.name().equals("n9") && info.member()));
             }
             await("three replicas each", () -> fullyReplicated(view, 3));
-            assertLinearizable(load.stop(), 21, 300);
+            assertLinearizable(load, 21, 300);
         }
         assertThatThrownBy(() -> join("n9", List.of("127.0.0.1:1")))
                 .isInstanceOf(IllegalStateException.class)
@@ -146,7 +148,7 @@ final class ElasticityIT {
             assertThat(view.operations())
                     .anyMatch(operation -> operation.kind() == OperationInfo.Kind.REPLACE_REPLICA
                             && operation.reason().contains("n3"));
-            assertLinearizable(load.stop(), 22, 300);
+            assertLinearizable(load, 22, 300);
         }
     }
 
@@ -324,7 +326,7 @@ final class ElasticityIT {
             assertThat(slots(view.shards().get(0)) + slots(view.shards().get(1)))
                     .isEqualTo(16_384);
             counters.stopAndVerify("splits and merges");
-            assertLinearizable(load.stop(), 23, 300);
+            assertLinearizable(load, 23, 300);
         }
     }
 

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -164,8 +165,21 @@ final class ExecutorIT extends ServicesFixture {
 
     @Test
     void aHungBodyBlocksNeitherItsSlotNorItsKeyBeyondItsTimeout() {
-        CountDownLatch proceed = occupy(node.store().withTimeout(Duration.ofSeconds(2)), b("{hung}1"));
+        KeyValueStore hurried = node.store().withTimeout(Duration.ofSeconds(2));
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        CountDownLatch proceed = new CountDownLatch(1);
         try {
+            // On a stalled machine, the short timeout can end a call before its body starts.
+            await().atMost(PATIENCE).until(() -> {
+                CompletableFuture<Boolean> call = hurried.async().transact(List.of(b("{hung}1")), transaction -> {
+                    started.complete(true);
+                    block(proceed);
+                    return true;
+                });
+                CompletableFuture.anyOf(started, call.exceptionally(timeout -> false))
+                        .join();
+                return started.isDone();
+            });
             for (Bytes key : List.of(b("{hung}2"), b("{hung}1"))) {
                 assertThat(node.store().<Long>transact(List.of(key), transaction -> add(transaction, key, 1)))
                         .isEqualTo(1);
@@ -213,8 +227,9 @@ final class ExecutorIT extends ServicesFixture {
         registerEverywhere("numbered", (transaction, keys, argument) -> {
             running.countDown();
             block(proceed);
-            add(transaction, key, 1);
-            return b("run " + runs.incrementAndGet());
+            Bytes run = b("run " + runs.incrementAndGet());
+            transaction.put(key, transaction.get(key).isEmpty() ? run : b("applied twice"));
+            return run;
         });
         int caller = (leader + 1) % 3;
         int witness = (leader + 2) % 3;
@@ -223,7 +238,11 @@ final class ExecutorIT extends ServicesFixture {
         // The leader commits with the third node, but its answer never reaches the caller.
         cluster.cutOneWay(leader, caller);
         proceed.countDown();
-        await().atMost(PATIENCE).until(() -> cluster.store(witness).get(key).isPresent());
+        // If the commit is slow, the caller repeats the call early, and a later run may be the one that takes effect.
+        Bytes committed = await().atMost(PATIENCE)
+                .until(() -> cluster.store(witness).get(key), Optional::isPresent)
+                .orElseThrow()
+                .value();
         cluster.crash(leader);
         cluster.heal();
 
@@ -231,8 +250,8 @@ final class ExecutorIT extends ServicesFixture {
         cluster.restart(leader);
         cluster.awaitReady();
         node = cluster.node(0);
-        assertThat(result).isEqualTo(b("run 1"));
-        assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(b("1"));
+        assertThat(result).isEqualTo(committed);
+        assertThat(node.store().get(key).orElseThrow().value()).isEqualTo(committed);
     }
 
     @Test

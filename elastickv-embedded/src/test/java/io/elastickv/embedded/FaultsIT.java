@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -137,7 +138,12 @@ final class FaultsIT {
     void aLeaderCutOffAnswersNothingAndAnotherServes() {
         cluster.store(0).put(KEY, b("old"));
         int shard = cluster.shardOf(KEY);
+        cluster.keepLeader(shard);
         int leader = cluster.awaitLeaderOf(KEY);
+        // A node that has only just become the leader may not have applied the write yet.
+        Awaitility.await()
+                .until(() ->
+                        cluster.store(leader).get(KEY, ReadConsistency.local()).isPresent());
         KeyValueStore cutOff = cluster.store(leader).withTimeout(Duration.ofMillis(1_500));
         cluster.isolate(leader);
         // Sends the requests immediately, while the isolated node still considers itself the leader.
@@ -251,7 +257,7 @@ final class FaultsIT {
         int leader = cluster.awaitLeaderOf(KEY);
         int reader = otherThan(leader);
         Queue<String> violations = new ConcurrentLinkedQueue<>();
-        List<Integer> answers = new ArrayList<>();
+        AtomicInteger answers = new AtomicInteger();
         Thread readers = new Thread(() -> {
             KeyValueStore store = cluster.store(reader).withTimeout(Duration.ofSeconds(1));
             while (!stop.get()) {
@@ -267,7 +273,7 @@ final class FaultsIT {
                     int seen = store.get(KEY, ReadConsistency.boundedStale(Duration.ofMillis(boundMillis)))
                             .map(v -> Integer.parseInt(v.value().toUtf8()))
                             .orElse(-1);
-                    answers.add(seen);
+                    answers.incrementAndGet();
                     if (seen < newestOld) {
                         violations.add("saw " + seen + ", but " + newestOld + " was acknowledged " + boundMillis
                                 + " ms before");
@@ -290,10 +296,13 @@ final class FaultsIT {
                 times.add(System.nanoTime());
             }
         }
-        stop.set(true);
+        try {
+            Awaitility.await("enough answered reads").until(() -> answers.get() > 100);
+        } finally {
+            stop.set(true);
+        }
         Awaitility.await().until(() -> !readers.isAlive());
         assertThat(violations).isEmpty();
-        assertThat(answers).hasSizeGreaterThan(100);
     }
 
     // ---- clocks

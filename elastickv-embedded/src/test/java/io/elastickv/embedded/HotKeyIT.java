@@ -93,7 +93,7 @@ final class HotKeyIT {
                 await("the key is relieved", () -> isRelieved(view));
                 await("its reads are shared", () -> shareTheReads(view));
 
-                String first = shard(view).leader().orElseThrow();
+                String first = LocalCluster.nameOf(cluster.awaitLeaderOf(Bytes.utf8(KEY)));
                 String second = shard(view).replicas().stream()
                         .filter(node -> !node.equals(first))
                         .findFirst()
@@ -104,11 +104,8 @@ final class HotKeyIT {
                         "its reads are shared under another leader",
                         () -> reads.done.get() > done + ENOUGH && shareTheReads(view) && isRelieved(view));
 
-                String leader = shard(view).leader().orElseThrow();
-                int crashed = cluster.running().stream()
-                        .map(ElastickvNode::name)
-                        .toList()
-                        .indexOf(leader);
+                int crashed = cluster.awaitLeaderOf(Bytes.utf8(KEY));
+                String leader = LocalCluster.nameOf(crashed);
                 cluster.crash(crashed);
                 await(
                         "another leader",

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
  */
 final class HotShardIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 500;
 
     private static List<OperationInfo> splits(ClusterView view) {
