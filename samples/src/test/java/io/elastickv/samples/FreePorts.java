@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -19,13 +20,17 @@ final class FreePorts {
     private static final int LAST = FIRST + COUNT - 10;
     private static final int ATTEMPTS = 1_000;
 
+    /** A test chooses several rows before it listens on any of them, so a returned port may still appear to be free. */
+    private static final BitSet RETURNED = new BitSet();
+
     private FreePorts() {}
 
-    /** Returns the first of {@code count} consecutive free ports. */
-    static int row(int count) throws IOException {
+    /** Returns the first of {@code count} consecutive free ports, none of which was returned before. */
+    static synchronized int row(int count) throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             int first = ThreadLocalRandom.current().nextInt(FIRST, LAST);
-            if (areFree(first, count)) {
+            if (RETURNED.get(first, first + count).isEmpty() && areFree(first, count)) {
+                RETURNED.set(first, first + count);
                 return first;
             }
         }
