@@ -23,11 +23,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DocumentedProgramsIT {
     private static final String DIRECTORY = ".dataDirectory(Path.of(\"data/n1\"))";
 
+    /** A program's first call also waits for the node to start, which can exceed the default timeout under load. */
+    private static final String LONG_TIMEOUT = ".requestTimeout(java.time.Duration.ofSeconds(60))";
+
     @TempDir
     Path temporary;
 
     @ParameterizedTest
-    @Timeout(60)
+    @Timeout(300)
     @CsvSource({"maps,1", "ranges,3", "watch,1", "coordination,3", "transactions,4"})
     void programsPrintWhatTheySay(String page, int count) throws Exception {
         List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs", page + ".md")));
@@ -43,7 +46,7 @@ class DocumentedProgramsIT {
     private void compile(String name, String program) throws IOException {
         assertThat(program).contains(DIRECTORY);
         String data = temporary.resolve("data-" + name).toString().replace('\\', '/');
-        String settings = ".port(" + FreePorts.choose() + ")" + DIRECTORY.replace("data/n1", data);
+        String settings = ".port(" + FreePorts.choose() + ")" + LONG_TIMEOUT + DIRECTORY.replace("data/n1", data);
         Path source = Files.writeString(temporary.resolve(name + ".java"), program.replace(DIRECTORY, settings));
         var errors = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler()

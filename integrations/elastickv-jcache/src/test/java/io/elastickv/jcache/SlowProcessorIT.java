@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
 import java.util.Map;
@@ -23,9 +24,11 @@ class SlowProcessorIT {
 
     @Test
     void aPutWaitsForTheProcessorBeyondTheRequestTimeout() {
+        // The short timeout applies to every call, so no call may depend on the speed of the disk.
         try (LocalCluster cluster = LocalCluster.builder()
                         .nodes(1)
                         .shards(1)
+                        .durability(Durability.MEMORY)
                         .requestTimeout(REQUEST_TIMEOUT)
                         .startAndAwaitReady();
                 CacheManager first = managerOf(cluster.node(0));

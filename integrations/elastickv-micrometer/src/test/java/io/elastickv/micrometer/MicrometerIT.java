@@ -51,7 +51,7 @@ class MicrometerIT {
             await().until(() -> bytes.count() > before + 100_000);
             assertThat(gauge("replicas")).isEqualTo(8);
 
-            cluster.node(0).admin().transferLeadership(cluster.shardOf(KEY), "n2", Duration.ofSeconds(20));
+            cluster.transferLeadership(cluster.shardOf(KEY), 2);
             FunctionCounter retries =
                     meters.get("elastickv.retries").tag("node", "n0").functionCounter();
             double retriedBefore = retries.count();

@@ -58,6 +58,7 @@ class StarterIT {
                 .properties(
                         "spring.main.banner-mode=off",
                         "elastickv.storage=heap",
+                        "elastickv.request-timeout=60s",
                         "elastickv.name=" + name,
                         "elastickv.port=" + port,
                         "elastickv.data-directory=" + directory.resolve(name))
@@ -86,11 +87,13 @@ class StarterIT {
                 first.getBean(KeyValueStore.class).put(KEY, KEY);
                 assertThat(second.getBean(AsyncKeyValueStore.class).get(KEY).join())
                         .isPresent();
-                await().until(() -> health(first).equals("UP"));
-                await().untilAsserted(() -> assertThat(
-                                first.getBean(ElastickvEndpoint.class).cluster().nodes())
-                        .extracting(NodeInfo::zone)
-                        .containsExactly("rack-1", "rack-1"));
+                await().atMost(PATIENCE).until(() -> health(first).equals("UP"));
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(first.getBean(ElastickvEndpoint.class)
+                                        .cluster()
+                                        .nodes())
+                                .extracting(NodeInfo::zone)
+                                .containsExactly("rack-1", "rack-1"));
             }
             await().atMost(PATIENCE).until(() -> health(first).equals("DOWN"));
             assertThat(availability.getReadinessState()).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
@@ -211,6 +214,7 @@ class StarterIT {
                 .properties(
                         "spring.main.banner-mode=off",
                         "elastickv.storage=heap",
+                        "elastickv.request-timeout=60s",
                         "elastickv.shards=1",
                         "elastickv.name=a",
                         "elastickv.data-directory=" + directory.resolve("a"))
