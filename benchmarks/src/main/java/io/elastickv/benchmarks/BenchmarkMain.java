@@ -238,6 +238,7 @@ public final class BenchmarkMain implements Callable<Integer> {
                 .registerConverter(StorageRow.class, choice(StorageRow.class))
                 .registerConverter(StorageLimitsRun.Scenario.class, choice(StorageLimitsRun.Scenario.class))
                 .registerConverter(ElasticCommand.Run.class, choice(ElasticCommand.Run.class))
+                .registerConverter(HotShardRun.Keys.class, choice(HotShardRun.Keys.class))
                 .registerConverter(ThroughputRun.Kind.class, choice(ThroughputRun.Kind.class))
                 .registerConverter(ThroughputRun.Via.class, choice(ThroughputRun.Via.class));
     }

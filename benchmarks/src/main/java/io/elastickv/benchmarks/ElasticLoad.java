@@ -112,18 +112,30 @@ final class ElasticLoad {
         }
     }
 
-    /**
-     * Returns one line for each stall since the previous call. A stall is a period in which operations took longer than
-     * 100 ms. Each line gives the start time, the duration, the number of slow operations and the range of their slots.
-     */
-    List<String> takeStalls() {
+    /** A period in which operations took longer than 100 ms, with the number and the slots of those operations. */
+    record Stall(Instant began, long millis, int operations, int lowestSlot, int highestSlot) {
+        @Override
+        public String toString() {
+            return String.format(
+                    Locale.ROOT,
+                    "%s %5d ms, %d operations in slots %d-%d",
+                    began,
+                    millis,
+                    operations,
+                    lowestSlot,
+                    highestSlot);
+        }
+    }
+
+    /** Returns the stalls since the previous call, in the order in which they began. */
+    List<Stall> takeStalls() {
         List<Slow> taken;
         synchronized (slow) {
             taken = new ArrayList<>(slow);
             slow.clear();
         }
         taken.sort(Comparator.comparingLong(Slow::beganMillis));
-        List<String> stalls = new ArrayList<>();
+        List<Stall> stalls = new ArrayList<>();
         for (int i = 0; i < taken.size(); ) {
             Slow first = taken.get(i);
             Slow whole = first;
@@ -136,9 +148,7 @@ final class ElasticLoad {
                 lowest = Math.min(lowest, next.slot);
                 highest = Math.max(highest, next.slot);
             }
-            stalls.add(String.format(
-                    Locale.ROOT,
-                    "%s %5d ms, %d operations in slots %d-%d",
+            stalls.add(new Stall(
                     Instant.ofEpochMilli(first.beganMillis),
                     whole.endedMillis - first.beganMillis,
                     count,

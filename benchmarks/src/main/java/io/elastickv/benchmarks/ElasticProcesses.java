@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /**
  * A cluster whose members run in separate processes, with a storageless client node in this process. Not thread-safe.
@@ -29,6 +30,7 @@ final class ElasticProcesses implements AutoCloseable {
 
     private final Path directory;
     private final Map<String, String> settings;
+    private final LongConsumer onLaunch;
     private final List<String> initial = new ArrayList<>();
     private final Map<String, Member> running = new LinkedHashMap<>();
     private final ElastickvNode client;
@@ -67,6 +69,12 @@ final class ElasticProcesses implements AutoCloseable {
 
     /** Starts a cluster of {@code count} initial members and waits until the cluster is ready. */
     ElasticProcesses(Path directory, int count, Map<String, String> settings) {
+        this(directory, count, settings, pid -> {});
+    }
+
+    /** Starts a cluster, and passes the process ID of every node to {@code onLaunch} as soon as the process exists. */
+    ElasticProcesses(Path directory, int count, Map<String, String> settings, LongConsumer onLaunch) {
+        this.onLaunch = onLaunch;
         this.directory = directory;
         this.settings = settings;
         List<Integer> ports = new ArrayList<>();
@@ -125,6 +133,7 @@ final class ElasticProcesses implements AutoCloseable {
             reader.setDaemon(true);
             reader.start();
             running.put(name, member);
+            onLaunch.accept(member.process.pid());
             return name;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -80,6 +80,14 @@ final class ElasticWatch {
         return leaders;
     }
 
+    /** Describes the shards, the placement operations since the observation started, and the leaders. */
+    String layout(List<String> nodes) {
+        Map<String, Integer> led = new TreeMap<>(leaders());
+        nodes.forEach(node -> led.putIfAbsent(node, 0));
+        return view.shards().size() + " shards; shards led " + led + "; operations "
+                + operations().size();
+    }
+
     /**
      * Samples the load once per second for {@code seconds} seconds. Returns a text that gives the load that each node
      * serves as a leader, as a multiple of the mean of all nodes. One sample would be misleading, because the nodes

@@ -1,17 +1,19 @@
 package io.elastickv.benchmarks;
 
+import static io.elastickv.benchmarks.ElasticSetup.KEYS;
+import static io.elastickv.benchmarks.ElasticSetup.TIMEOUT;
+
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
-import io.elastickv.embedded.LoadSpreading;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.LongToIntFunction;
 
 /**
@@ -20,8 +22,17 @@ import java.util.function.LongToIntFunction;
  */
 final class HotShardRun {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final int KEYS = 20_000;
+    /** The key distributions to run. */
+    enum Keys {
+        UNIFORM,
+        ZIPF,
+        BOTH
+    }
+
+    private static final int PRINTED_STALLS = 10;
+    /** The loads change only once per second, and each query costs the leader of the catalog CPU time. */
+    private static final double LOAD_POLL_SECONDS = 0.5;
+
     private static final double GOAL = 1.3;
     /**
      * The time allowed for JIT compilation after rebalancing. A process that becomes a leader compiles code that it has
@@ -29,62 +40,41 @@ final class HotShardRun {
      */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
-    private final LoadSpreading spreading;
-    private final CpuQuota quota;
-    private final int outstanding;
-    private final Duration window;
+    private final ElasticSetup setup;
     private final int mostSeconds;
     private final double mostPerSecond;
-    private final Duration warming;
 
-    HotShardRun(
-            LoadSpreading spreading,
-            CpuQuota quota,
-            int outstanding,
-            double mostPerSecond,
-            Duration warming,
-            Duration window,
-            int mostSeconds) {
-        this.spreading = spreading;
-        this.quota = quota;
-        this.outstanding = outstanding;
+    HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds) {
+        this.setup = setup;
         this.mostPerSecond = mostPerSecond;
-        this.warming = warming;
-        this.window = window;
         this.mostSeconds = mostSeconds;
     }
 
     /** Runs the benchmark and returns the number of failed operations. */
-    long run(Path directory) throws InterruptedException {
-        return run(directory.resolve("uniform"), "uniform", ElasticLoad.uniform(KEYS))
-                + run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(KEYS, 0.99));
-    }
-
-    /**
-     * Sends load to all shards, so that every node JIT-compiles the code that a leader runs. This matches production,
-     * where a hot spot hits nodes that have been leaders for a long time.
-     */
-    private void warm(ElasticProcesses cluster) throws InterruptedException {
-        ElasticLoad load = new ElasticLoad(
-                cluster.client(), ElasticLoad.keysIn(slot -> true, KEYS), ElasticLoad.uniform(KEYS), 50);
-        ClosedLoop loop = new ClosedLoop(load::start, outstanding, Long.MAX_VALUE);
-        Thread.sleep(warming.toMillis());
-        if (loop.stopAndCountFailed() > 0) {
-            throw new IllegalStateException("operations failed before anything was measured: " + loop.failures());
+    long run(Path directory, Keys keys) throws InterruptedException {
+        long failed = 0;
+        if (keys != Keys.ZIPF) {
+            failed += run(directory.resolve("uniform"), "uniform", ElasticLoad.uniform(KEYS));
         }
+        if (keys != Keys.UNIFORM) {
+            failed += run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(KEYS, 0.99));
+        }
+        return failed;
     }
 
     private long run(Path directory, String name, LongToIntFunction choice) throws InterruptedException {
-        try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, Map.of("spreadLoad", spreading.name()))) {
+        int outstanding = setup.outstanding();
+        Duration window = setup.window();
+        try (ElasticProcesses cluster = setup.start(directory, 5)) {
             ClusterView view = cluster.client().cluster();
             ClusterAdmin admin = cluster.client().admin();
             admin.setAutomation(Automation.OFF, TIMEOUT);
-            warm(cluster);
+            setup.warm(cluster);
             ShardInfo hot = view.shards().get(0);
             Bytes[] keys = ElasticLoad.keysIn(hot::owns, KEYS);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, choice, 50);
             long failed = load.fill();
-            quota.limit(cluster.pids());
+            setup.quota().limit(cluster.pids());
             System.out.printf(
                     Locale.ROOT,
                     "== %s: 5 processes, replication 3, half puts, half gets, %d outstanding, all in"
@@ -97,15 +87,18 @@ final class HotShardRun {
             Thread.sleep(5_000); // Warm up.
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
+            TimelineRecorder recorder = new TimelineRecorder(view, loop);
             ElasticWatch.Phase before = watch.measure("before", window);
             System.out.printf(Locale.ROOT, "hottest node before: %.2f of the mean%n", watch.hottest());
             admin.setAutomation(Automation.ALL, TIMEOUT);
+            recorder.mark("automation on");
             ElasticWatch reaction = new ElasticWatch(view, loop);
             loop.takeLatencyMicros();
             load.takeStalls();
             double detected = Double.NaN;
             double split = Double.NaN;
             double even = Double.NaN;
+            double nextPoll = 0;
             while (reaction.seconds() < mostSeconds && Double.isNaN(even)) {
                 Thread.sleep(50);
                 List<OperationInfo> operations = reaction.operations();
@@ -118,17 +111,19 @@ final class HotShardRun {
                 if (Double.isNaN(split) && done) {
                     split = reaction.seconds();
                 }
-                if (reaction.hottest() <= GOAL) {
-                    even = reaction.seconds();
+                if (reaction.seconds() >= nextPoll) {
+                    nextPoll = reaction.seconds() + LOAD_POLL_SECONDS;
+                    if (reaction.hottest() <= GOAL) {
+                        even = reaction.seconds();
+                    }
                 }
             }
             ElasticWatch.Phase during = new ElasticWatch.Phase("during", Double.NaN, loop.takeLatencyMicros());
-            List<String> stalls = load.takeStalls();
-            System.out.printf("%d times in which operations took longer than 100 ms%n", stalls.size());
-            stalls.forEach(stall -> System.out.println("  " + stall));
+            printStalls(load.takeStalls());
             ElasticWatch.Phase after = reaction.measure("after", window);
             Thread.sleep(SETTLING.toMillis());
             ElasticWatch.Phase settled = reaction.measure("settled", window);
+            setup.plot().accept(recorder.finish("All load on one shard of five nodes, " + name + " keys"));
             failed += loop.stopAndCountFailed();
             System.out.printf(
                     Locale.ROOT,
@@ -157,16 +152,25 @@ final class HotShardRun {
                     reaction.leaders(),
                     view.shards().size(),
                     reaction.operations().size());
+            OperationSummary summary = new OperationSummary(reaction.operations());
+            System.out.printf(
+                    "%s: by kind %s; %d on shards without load; %s%n",
+                    name,
+                    summary.byKind(),
+                    summary.countOutside(recorder.shardsIn(hot.slots().get(0))),
+                    summary.moves());
             reaction.printReasonsForInaction();
-            reaction.operations()
-                    .forEach(one -> System.out.println("  " + one.started() + " "
-                            + one.ended()
-                                    .map(end ->
-                                            Duration.between(one.started(), end).toMillis() + " ms ")
-                                    .orElse("")
-                            + one.kind() + " " + one.what() + " [" + one.by() + "] "
-                            + one.outcome() + (one.note().isEmpty() ? "" : ": " + one.note())));
+            summary.printEach();
             return failed;
         }
+    }
+
+    private static void printStalls(List<ElasticLoad.Stall> stalls) {
+        System.out.printf("%d times in which operations took longer than 100 ms%n", stalls.size());
+        stalls.stream()
+                .sorted(Comparator.comparingLong(ElasticLoad.Stall::millis).reversed())
+                .limit(PRINTED_STALLS)
+                .sorted(Comparator.comparing(ElasticLoad.Stall::began))
+                .forEach(stall -> System.out.println("  " + stall));
     }
 }

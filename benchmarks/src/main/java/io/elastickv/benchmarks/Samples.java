@@ -18,6 +18,10 @@ final class Samples {
         return (values.get((values.size() - 1) / 2) + values.get(values.size() / 2)) / 2;
     }
 
+    double max() {
+        return values.get(values.size() - 1);
+    }
+
     /** Returns the median, followed by the minimum and maximum in parentheses. */
     @Override
     public String toString() {
@@ -28,8 +32,8 @@ final class Samples {
     String format(String pattern) {
         // A dash between the limits could be mistaken for a minus sign.
         String separator = values.get(0) < 0 ? " to " : "-";
-        return number(pattern, median()) + " (" + number(pattern, values.get(0)) + separator
-                + number(pattern, values.get(values.size() - 1)) + ")";
+        return number(pattern, median()) + " (" + number(pattern, values.get(0)) + separator + number(pattern, max())
+                + ")";
     }
 
     private static String number(String pattern, double value) {

@@ -1,52 +1,93 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.api.ClusterView;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * Measures the speedup from doubling the number of nodes. The same uniform load runs alternately on the smaller and the
- * larger cluster.
+ * Measures how the throughput of a uniform load grows with the number of nodes. Each round starts a new cluster of each
+ * size, so that a slow period of the machine affects all sizes alike.
+ *
+ * @param sizes the numbers of nodes; the first size is the reference
+ * @param proportional whether the number of operations in flight grows in proportion to the number of nodes
+ * @param settling the time between applying the quota and the measurement
  */
-record SpeedupRun(int nodes, int outstanding, CpuQuota quota, Duration warming, Duration window, int rounds) {
+record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional, Duration settling, int rounds) {
 
-    private static final int KEYS = 20_000;
+    private record Result(double perSecond, long failed, Timeline timeline) {}
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
-        Samples small = new Samples();
-        Samples large = new Samples();
+        List<Samples> rates = Stream.generate(Samples::new).limit(sizes.size()).toList();
+        List<Samples> ratios = Stream.generate(Samples::new).limit(sizes.size()).toList();
         long failed = 0;
         for (int round = 0; round < rounds; round++) {
-            failed += measure(directory.resolve("small" + round), nodes, small);
-            failed += measure(directory.resolve("large" + round), 2 * nodes, large);
+            double reference = Double.NaN;
+            for (int i = 0; i < sizes.size(); i++) {
+                Result result = measure(directory.resolve(round + "-" + i), sizes.get(i));
+                reference = i == 0 ? result.perSecond() : reference;
+                rates.get(i).add(result.perSecond());
+                ratios.get(i).add(result.perSecond() / reference);
+                failed += result.failed();
+                if (round == rounds - 1) {
+                    setup.plot().accept(result.timeline());
+                }
+            }
         }
-        System.out.printf(
-                Locale.ROOT,
-                "%d outstanding: %d nodes %s/s, %d nodes %s/s: %.2f times; failed %d%n",
-                outstanding,
-                nodes,
-                small,
-                2 * nodes,
-                large,
-                large.median() / small.median(),
-                failed);
+        for (int i = 0; i < sizes.size(); i++) {
+            System.out.printf(
+                    "speedup: %d nodes, %d outstanding: %s/s, %s times the throughput of %d nodes%n",
+                    sizes.get(i),
+                    outstanding(sizes.get(i)),
+                    rates.get(i),
+                    ratios.get(i).format("%.2f"),
+                    sizes.get(0));
+        }
+        if (sizes.size() == 2 && !proportional) {
+            System.out.printf(
+                    Locale.ROOT,
+                    "%d outstanding: %d nodes %s/s, %d nodes %s/s: %.2f times; failed %d%n",
+                    setup.outstanding(),
+                    sizes.get(0),
+                    rates.get(0),
+                    sizes.get(1),
+                    rates.get(1),
+                    rates.get(1).median() / rates.get(0).median(),
+                    failed);
+        } else {
+            System.out.println("speedup: failed " + failed);
+        }
         return failed;
     }
 
-    private long measure(Path directory, int count, Samples rates) throws InterruptedException {
-        try (ElasticProcesses cluster = new ElasticProcesses(directory, count, Map.of())) {
-            ElasticLoad load = new ElasticLoad(cluster.client(), Workload.keys(KEYS), ElasticLoad.uniform(KEYS), 50);
-            ClosedLoop loop = new ClosedLoop(load::start, outstanding, Long.MAX_VALUE);
-            Thread.sleep(warming.toMillis());
-            quota.limit(cluster.pids());
-            Thread.sleep(window.toMillis() / 2);
+    private int outstanding(int nodes) {
+        return proportional ? Math.max(1, setup.outstanding() * nodes / sizes.get(0)) : setup.outstanding();
+    }
+
+    private Result measure(Path directory, int nodes) throws InterruptedException {
+        try (ElasticProcesses cluster = setup.start(directory, nodes)) {
+            ClusterView view = cluster.client().cluster();
+            ClosedLoop loop = ElasticSetup.uniformLoad(cluster, outstanding(nodes));
+            ElasticWatch watch = new ElasticWatch(view, loop);
+            TimelineRecorder recorder = new TimelineRecorder(view, loop);
+            Thread.sleep(setup.warming().toMillis());
+            setup.quota().limit(cluster.pids());
+            recorder.mark("warm-up ends");
+            Thread.sleep(settling.toMillis());
             loop.measure();
-            rates.add(new ElasticWatch(cluster.client().cluster(), loop)
-                    .measure(count + " nodes", window)
-                    .perSecond());
-            return loop.stopAndCountFailed();
+            recorder.mark("measurement starts");
+            setup.quota().takeSaturation(cluster.pids());
+            double perSecond = watch.measure(nodes + " nodes", setup.window()).perSecond();
+            setup.quota().printSaturation(cluster.pids());
+            Timeline timeline = recorder.finish(nodes + " nodes, " + outstanding(nodes) + " operations in flight");
+            System.out.printf(
+                    "  %s; %s%n", watch.layout(cluster.running()), new OperationSummary(watch.operations()).byKind());
+            return new Result(perSecond, loop.stopAndCountFailed(), timeline);
+        } finally {
+            BenchmarkMain.remove(directory);
         }
     }
 }

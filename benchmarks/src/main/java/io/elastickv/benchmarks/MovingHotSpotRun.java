@@ -1,0 +1,123 @@
+package io.elastickv.benchmarks;
+
+import static io.elastickv.benchmarks.ElasticSetup.KEYS;
+import static io.elastickv.benchmarks.ElasticSetup.TIMEOUT;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.SlotRange;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Sends all load to a window of slots that jumps at regular intervals, in a cluster of five processes. The same
+ * sequence of windows runs first with automation off and then with automation on.
+ *
+ * @param dwell how long the load stays in one window
+ * @param baselineWindows the number of windows with automation off
+ * @param windows the number of windows with automation on
+ */
+record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows, int windows) {
+
+    /** The size of a window, which is also the size of each of the eight initial shards. */
+    private static final int SLOTS = 2_048;
+
+    /**
+     * Returns the slots of a window. Every window covers parts of two initial shards, and starts three or four initial
+     * shards away from the previous window.
+     */
+    static SlotRange window(int index) {
+        int first = index * 3 % 7 * SLOTS + 300 + index * 577 % 1_450;
+        return new SlotRange(first, first + SLOTS - 1);
+    }
+
+    /** Runs the benchmark and returns the number of failed operations. */
+    long run(Path directory) throws InterruptedException {
+        try (ElasticProcesses cluster = setup.start(directory, 5)) {
+            ClusterView view = cluster.client().cluster();
+            cluster.client().admin().setAutomation(Automation.OFF, TIMEOUT);
+            setup.warm(cluster);
+            List<ElasticLoad> loads = new ArrayList<>();
+            long failed = 0;
+            for (int i = 0; i < Math.max(baselineWindows, windows); i++) {
+                Bytes[] keys = ElasticLoad.keysIn(window(i)::contains, KEYS);
+                loads.add(new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(KEYS), 50));
+                failed += loads.get(i).fill();
+            }
+            setup.quota().limit(cluster.pids());
+            System.out.printf(
+                    "== moving hot spot: 5 processes, replication 3, half puts, half gets, %d outstanding, all in %d"
+                            + " slots that change every %d s%n",
+                    setup.outstanding(), SLOTS, dwell.toSeconds());
+            AtomicInteger current = new AtomicInteger();
+            ClosedLoop loop =
+                    new ClosedLoop(index -> loads.get(current.get()).start(index), setup.outstanding(), Long.MAX_VALUE);
+            Thread.sleep(5_000); // Warm up.
+            loop.measure();
+            ElasticWatch watch = new ElasticWatch(view, loop);
+            TimelineRecorder recorder = new TimelineRecorder(view, loop);
+            double[] off = new double[baselineWindows];
+            for (int i = 0; i < off.length; i++) {
+                current.set(i);
+                recorder.mark(i == 0 ? "automation off" : "");
+                off[i] = measure(watch, "off", i);
+            }
+            cluster.client().admin().setAutomation(Automation.ALL, TIMEOUT);
+            double[] on = new double[windows];
+            List<Integer> shards = new ArrayList<>();
+            for (int i = 0; i < on.length; i++) {
+                current.set(i);
+                recorder.mark(i == 0 ? "automation on" : "");
+                on[i] = measure(watch, "on", i);
+                shards.add(view.shards().size());
+            }
+            Timeline timeline = recorder.finish("A hot spot that moves every " + dwell.toSeconds() + " s, five nodes");
+            setup.plot().accept(timeline);
+            failed += loop.stopAndCountFailed();
+            OperationSummary summary = new OperationSummary(timeline.operations());
+            System.out.printf(
+                    Locale.ROOT,
+                    "moving hot spot: throughput %.2f times that with automation off (%.0f/s and %.0f/s); failed %d%n"
+                            + "moving hot spot: ratio in each window %s%n"
+                            + "moving hot spot: shards at the end of each window %s%n"
+                            + "moving hot spot: operations %d %s; %s%n",
+                    mean(on) / mean(off),
+                    mean(on),
+                    mean(off),
+                    failed,
+                    ratios(on, off),
+                    shards,
+                    timeline.operations().size(),
+                    summary.byKind(),
+                    summary.moves());
+            watch.printReasonsForInaction();
+            summary.printEach();
+            return failed;
+        }
+    }
+
+    private double measure(ElasticWatch watch, String automation, int index) throws InterruptedException {
+        SlotRange slots = window(index);
+        return watch.measure(automation + ", slots " + slots.first() + "-" + slots.last(), dwell)
+                .perSecond();
+    }
+
+    /** Compares each window with the same window of the baseline, or with the mean of a baseline that is too short. */
+    static String ratios(double[] on, double[] off) {
+        return IntStream.range(0, on.length)
+                .mapToObj(i -> String.format(Locale.ROOT, "%.2f", on[i] / (i < off.length ? off[i] : mean(off))))
+                .collect(Collectors.joining(", ", "[", "]"));
+    }
+
+    private static double mean(double[] values) {
+        return Arrays.stream(values).average().orElseThrow();
+    }
+}

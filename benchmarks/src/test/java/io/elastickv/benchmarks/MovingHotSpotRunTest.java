@@ -1,0 +1,26 @@
+package io.elastickv.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.SlotRange;
+import org.junit.jupiter.api.Test;
+
+class MovingHotSpotRunTest {
+
+    @Test
+    void windowsAreNotAlignedWithTheInitialShardsAndAvoidThePreviousWindow() {
+        for (int i = 0; i < 1_000; i++) {
+            SlotRange window = MovingHotSpotRun.window(i);
+            assertThat(window.size()).isEqualTo(2_048);
+            assertThat(window.first() % 2_048).isBetween(256, 1_792);
+            assertThat(Math.abs(MovingHotSpotRun.window(i + 1).first() - window.first()))
+                    .isGreaterThanOrEqualTo(2_048);
+        }
+    }
+
+    @Test
+    void aWindowWithoutABaselineIsComparedWithTheMeanOfTheBaseline() {
+        assertThat(MovingHotSpotRun.ratios(new double[] {200, 450, 500}, new double[] {100, 300}))
+                .isEqualTo("[2.00, 1.50, 2.50]");
+    }
+}
