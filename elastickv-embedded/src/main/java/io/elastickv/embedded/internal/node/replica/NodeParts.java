@@ -49,6 +49,12 @@ public record NodeParts(
         NodeCheckpoints checkpoints)
         implements ReplicaParts {
 
+    /** A new replica may always replay this many entries, because a new checkpoint would take longer. */
+    private static final long LEAST_REPLAY_LIMIT = 2_000;
+
+    /** Sending and applying one log entry costs about as much as writing this many keys to a checkpoint. */
+    private static final int KEYS_PER_REPLAYED_ENTRY = 4;
+
     private static final long LEAST_CACHE_BYTES = 64L << 10;
 
     @Override
@@ -93,6 +99,7 @@ public record NodeParts(
                 config.wallMillis().getAsLong(),
                 new SplittableRandom());
         core.markLosses(this::lossMarker);
+        core.limitReplays(() -> Math.max(LEAST_REPLAY_LIMIT, machine.store().size() / KEYS_PER_REPLAYED_ENTRY));
         ReplicaGroup group = new ReplicaGroup(
                 loopOf.apply(id),
                 core,

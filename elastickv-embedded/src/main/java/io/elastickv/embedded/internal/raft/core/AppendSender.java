@@ -87,7 +87,7 @@ final class AppendSender {
     }
 
     private void sendTo(Progress peer) {
-        if (peer.nextIndex < s.log.firstIndex() && peer.state != State.NEEDS_SNAPSHOT) {
+        if (peer.nextIndex <= peer.base(s.log) && peer.state != State.NEEDS_SNAPSHOT) {
             peer.needSnapshot();
         }
         if (peer.logReadFailed && s.nowNanos - peer.logReadRetryAtNanos >= 0) {
@@ -113,7 +113,7 @@ final class AppendSender {
                 // meantime.
                 peer.snapshotNoticePending = false;
                 peer.snapshotNoticeNanos = s.nowNanos;
-                s.out.send(peer.name, new SnapshotRequired(s.election.term(), s.log.firstIndex() - 1));
+                s.out.send(peer.name, new SnapshotRequired(s.election.term(), peer.base(s.log)));
             }
         }
     }
@@ -134,7 +134,7 @@ final class AppendSender {
      * matches the leader's log.
      */
     private long heartbeatIndex(Progress peer) {
-        long base = s.log.firstIndex() - 1;
+        long base = peer.base(s.log);
         if (peer.state == State.NEEDS_SNAPSHOT) {
             return base; // The follower matches this index once it has installed a snapshot.
         }

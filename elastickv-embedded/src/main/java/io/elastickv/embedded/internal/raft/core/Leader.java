@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.TimeoutNow;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +28,14 @@ final class Leader {
      */
     private static final int RESERVED_PART = 8;
 
+    /** A new learner replays a complete log of up to this many times the limit on replays, instead of a snapshot. */
+    private static final int REPLAY_MARGIN = 4;
+
     private final CoreState s;
     private final AppendSender sender;
     private LongFunction<Optional<byte[]>> lossMarker = wallMillis -> Optional.empty();
 
+    private LongSupplier replayLimit = () -> Long.MAX_VALUE;
     private long termStartIndex;
     private long uncommittedBytes;
     private @Nullable String transferTarget;
@@ -61,6 +66,11 @@ final class Leader {
 
     void markLosses(LongFunction<Optional<byte[]>> marker) {
         lossMarker = marker;
+    }
+
+    /** See {@link RaftCore#limitReplays}. */
+    void limitReplays(LongSupplier entries) {
+        replayLimit = entries;
     }
 
     void end() {
@@ -222,6 +232,13 @@ final class Leader {
         long round = s.rules.answeredRound(m.round(), s.reads.round());
         if (s.replication.onResponse(ordinal, m, round, s.reads.round(), s.nowNanos)) {
             advanceCommit();
+        }
+        Progress peer = s.replication.peer(ordinal);
+        boolean isNew = ordinal >= s.members.voters() && !m.matched() && m.rejectHintIndex() == 0;
+        if (isNew && peer.state == PeerProgress.State.PROBE && peer.matchIndex == 0) {
+            long limit = replayLimit.getAsLong();
+            boolean snapshot = s.log.firstIndex() > 1 || s.commitIndex / REPLAY_MARGIN > limit;
+            peer.snapshotFloor = snapshot ? Math.max(0, s.commitIndex - limit) : 0;
         }
         confirmRound();
         s.workPending = true;

@@ -52,6 +52,12 @@ final class Progress {
     private long catchUpStartNanos;
     private boolean caughtUp;
 
+    /**
+     * The index that the follower's snapshot must include even if the leader's log reaches further back, or 0. See
+     * {@link Leader#limitReplays}.
+     */
+    long snapshotFloor;
+
     boolean logReadFailed;
     long logReadRetryAtNanos;
 
@@ -78,6 +84,7 @@ final class Progress {
         catchUpStartNanos = nowNanos;
         caughtUp = false;
         recoverUpTo = 0;
+        snapshotFloor = 0;
         probeFrom(next);
     }
 
@@ -85,6 +92,11 @@ final class Progress {
     void forget(long lastIndex, long nowNanos) {
         begin(lastIndex + 1, nowNanos);
         recoverUpTo = lastIndex;
+    }
+
+    /** Returns the index after which the leader sends log entries to this follower, whatever the follower lacks. */
+    long base(RaftLog log) {
+        return Math.max(snapshotFloor, log.firstIndex() - 1);
     }
 
     void needSnapshot() {
@@ -127,6 +139,7 @@ final class Progress {
 
     void replicateFrom(long next) {
         state = State.REPLICATE;
+        snapshotFloor = 0;
         nextIndex = next;
         probeOutstanding = false;
         snapshotNoticePending = false;

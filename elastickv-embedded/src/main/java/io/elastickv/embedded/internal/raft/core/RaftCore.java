@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -192,6 +193,16 @@ public final class RaftCore {
      */
     public void markLosses(LongFunction<Optional<byte[]>> marker) {
         leader.markLosses(marker);
+    }
+
+    /**
+     * Limits the number of committed entries that a new learner has to replay after its snapshot. If the newest
+     * checkpoint is older, the learner asks for a new one. A log that is several times as long as the limit is not
+     * replayed even if it is complete. Without a limit, adding a replica can take far longer than copying its data,
+     * because a busy shard's log may have overwritten each key many times.
+     */
+    public void limitReplays(LongSupplier entries) {
+        leader.limitReplays(entries);
     }
 
     /**

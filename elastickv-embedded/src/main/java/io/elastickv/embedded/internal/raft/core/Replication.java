@@ -248,7 +248,7 @@ final class Replication {
         peer.noteCatchUp(log.lastIndex(), config.electionTimeoutNanos(), nowNanos);
         long agreed = Math.max(m.verifiedIndex(), m.matchIndex());
         peer.window.arrived(agreed, nowNanos);
-        if (peer.state != State.REPLICATE && agreed >= Math.max(peer.nextIndex, log.firstIndex()) - 1) {
+        if (peer.state != State.REPLICATE && agreed >= Math.max(peer.nextIndex - 1, peer.base(log))) {
             peer.replicateFrom(Math.max(peer.nextIndex, agreed + 1));
         }
         return advanced;
