@@ -433,6 +433,9 @@
                                  ArrayRecordComponent: keys and values are byte arrays with a documented owner, and
                                  the records that hold them are never compared. -->
                             <arg>-Xlint:all,-processing,-classfile,-serial,-try</arg>
+                            <!-- By default, the JVM generates code when a string concatenation first runs. On a node
+                                 with little CPU time, that stalls requests during the first split or replica move. -->
+                            <arg>-XDstringConcat=inline</arg>
                             <arg>-XDcompilePolicy=simple</arg>
                             <arg>--should-stop=ifError=FLOW</arg>
                             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
