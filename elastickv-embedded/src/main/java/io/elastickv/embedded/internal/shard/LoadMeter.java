@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LoadMeter {
 
-    private static final double FAST_SECONDS = 3;
-    private static final double STEADY_SECONDS = 30;
+    /** The time constant of the short-term averages. */
+    public static final double FAST_SECONDS = 3;
+
+    /** The time constant of the long-term averages. */
+    public static final double STEADY_SECONDS = 30;
     /**
      * The minimum length of a measurement interval, which normally lasts about one second. If a reading is requested
      * sooner, the current interval continues.

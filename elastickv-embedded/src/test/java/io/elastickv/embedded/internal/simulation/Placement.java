@@ -83,7 +83,7 @@ final class Placement implements EventSink {
     private void round() {
         try {
             driver.raiseVersion(host.wallMillis());
-            driver.runIteration(host.wallMillis());
+            driver.runIteration(host::wallMillis);
             publish();
             Request request;
             while ((request = requests.poll()) != null) {

@@ -178,6 +178,10 @@ public final class ReplicaChanges {
             if (step instanceof ChangePlanner.Answer known) {
                 State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
                 String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
+                if (request.add() && state == State.LATER) {
+                    // Promote a learner that has caught up now, instead of at the next periodic repair.
+                    take(host, ChangePlanner.repair(observations));
+                }
                 answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
                 return;
             }

@@ -46,6 +46,10 @@ final class DriverHost implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriverHost.class);
     private static final long PASS_MILLIS = 200;
+
+    /** The pause between passes while operations run. A replica move waits for a pass about five times. */
+    private static final long BUSY_PASS_MILLIS = 50;
+
     private static final long SCALING_MILLIS = 1_000;
     private static final long LATE_NANOS = 3_000_000_000L;
 
@@ -101,8 +105,23 @@ final class DriverHost implements AutoCloseable {
 
     /** Starts the periodic planning passes. Call it only once. */
     void start() {
-        ScheduledFuture<?> unused =
-                thread.scheduleWithFixedDelay(this::runPass, PASS_MILLIS, PASS_MILLIS, TimeUnit.MILLISECONDS);
+        scheduleAfter(PASS_MILLIS);
+    }
+
+    private void scheduleAfter(long millis) {
+        try {
+            ScheduledFuture<?> unused = thread.schedule(this::runAndReschedule, millis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("node {}: the placement driver stops because the node is closing", self, e);
+        }
+    }
+
+    private void runAndReschedule() {
+        try {
+            runPass();
+        } finally {
+            scheduleAfter(drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS);
+        }
     }
 
     private boolean leads() {
@@ -130,7 +149,7 @@ final class DriverHost implements AutoCloseable {
             driver.raiseVersion(clock.getAsLong());
             publish();
             if (drives && driver.isDue(clock.getAsLong())) {
-                driver.runIteration(clock.getAsLong());
+                driver.runIteration(clock);
                 publish();
                 scale();
             }

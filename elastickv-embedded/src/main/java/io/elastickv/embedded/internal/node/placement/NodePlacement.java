@@ -39,6 +39,7 @@ public final class NodePlacement implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodePlacement.class);
     private static final long REPORT_MILLIS = 1000;
+    private static final long NEW_REPLICAS_MILLIS = 100;
     private static final long SAVE_MILLIS = 5000;
     private static final long FOLLOW_MILLIS = 200;
 
@@ -138,6 +139,7 @@ public final class NodePlacement implements AutoCloseable {
     /** Schedules the periodic tasks on the node's control thread. */
     public void begin(NodeThreads threads) {
         threads.every(REPORT_MILLIS, reports::report);
+        threads.everyUnlessIdle(NEW_REPLICAS_MILLIS, () -> reports.reportIfNew(shards.keySet()));
         threads.every(SAVE_MILLIS, this::save);
         threads.everyUnlessIdle(
                 FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));

@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ final class Reports {
     private final @Nullable MemoryReservations reservations;
     private final LoadTable loadTable;
     private final MemoryTable memory = new MemoryTable();
+    private Set<Integer> knownGroups = Set.of();
 
     /** Creates an instance. {@code reporter} and {@code reservations} are null if the node is storage-less. */
     Reports(
@@ -102,6 +104,20 @@ final class Reports {
         }
         send(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode());
         send(leader, RpcMethods.LOAD_REPORT, LoadReportCodec.encode(report));
+    }
+
+    /**
+     * Sends the reports early if the node has gained a replica since the last call. After a split, the planner waits
+     * for the loads of both shards. Must be called by the thread that calls {@link #report}.
+     */
+    void reportIfNew(Set<Integer> groups) {
+        boolean gained = !knownGroups.containsAll(groups);
+        if (gained || knownGroups.size() != groups.size()) {
+            knownGroups = Set.copyOf(groups);
+        }
+        if (gained) {
+            report();
+        }
     }
 
     private void send(String leader, int method, byte[] report) {

@@ -29,6 +29,11 @@ record DriverContext(
         DriverPeriod period,
         long now) {
 
+    /** Returns a copy with another current time. */
+    DriverContext at(long millis) {
+        return new DriverContext(catalog, members, nodes, actions, settings, period, millis);
+    }
+
     boolean isUp(String node) {
         ObservedNode seen = nodes.get(node);
         return seen != null && seen.up();

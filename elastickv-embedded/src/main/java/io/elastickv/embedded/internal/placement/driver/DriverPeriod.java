@@ -95,6 +95,11 @@ final class DriverPeriod {
         return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < RECENT_MILLIS;
     }
 
+    /** Returns the time at which the operation finished, on this driver's clock. */
+    long endOf(PastOperation past) {
+        return foundEnded.contains(past.id()) ? translate(past.endedMillis()) : past.endedMillis();
+    }
+
     private long translate(long stampMillis) {
         return stampMillis <= ShardStamps.NEVER ? stampMillis : sinceMillis - Math.max(0, formerMillis - stampMillis);
     }

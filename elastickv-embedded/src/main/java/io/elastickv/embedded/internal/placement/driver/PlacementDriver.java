@@ -16,11 +16,13 @@ import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.placement.plan.Planner;
+import io.elastickv.embedded.internal.placement.plan.Rule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -39,6 +41,9 @@ import java.util.function.Supplier;
  */
 public final class PlacementDriver {
 
+    /** The number of planning passes in the planning interval that follows an operation that has spread load. */
+    private static final int EAGER_PLANS = 5;
+
     private final CatalogStore store;
     private final Observations observations;
     private final Actions actions;
@@ -52,6 +57,10 @@ public final class PlacementDriver {
     private DriverPeriod period = new DriverPeriod(CatalogState.EMPTY, 0);
     private long ownRevision = -1;
     private long plannedMillis = Long.MIN_VALUE / 2;
+
+    /** The time at which an operation that spreads load last ended. */
+    private long spreadMillis = Long.MIN_VALUE / 2;
+
     private long orphanSearchMillis = Long.MIN_VALUE / 2;
 
     /**
@@ -113,30 +122,45 @@ public final class PlacementDriver {
         }
     }
 
+    /** Returns whether operations are running or are likely to start soon, so that iterations should be frequent. */
+    public boolean isBusy(long now) {
+        return now - spreadMillis <= settings.planMillis() || !state.running().isEmpty();
+    }
+
     /** Returns whether {@link #runIteration} has work to do at this moment. */
     public boolean isDue(long now) {
         return state.revision() == 0
                 || !state.running().isEmpty()
-                || now - plannedMillis >= settings.planMillis()
+                || isPlanningDue(now)
                 || state.nodes().values().stream().anyMatch(node -> node.lifecycle() == NodeState.Lifecycle.JOINING);
     }
 
     /**
      * Runs one iteration of the driver. Call this method a few times per second.
      *
-     * @param now the current time, in milliseconds since 1970
+     * @param clock supplies the current time, in milliseconds since 1970
      * @throws CatalogException if the catalog could not be read or changed; the next iteration reloads the catalog
      */
-    public void runIteration(long now) throws CatalogException {
-        load(now);
-        housekeep(now);
-        advance(now, settings.passes());
-        if (now - plannedMillis >= settings.planMillis()) {
+    public void runIteration(LongSupplier clock) throws CatalogException {
+        load(clock.getAsLong());
+        housekeep(clock.getAsLong());
+        advance(clock);
+        long now = clock.getAsLong();
+        if (isPlanningDue(now)) {
             plannedMillis = now;
             if (begin(now)) {
-                advance(now, settings.passes());
+                advance(clock);
             }
         }
+    }
+
+    /**
+     * Returns whether the planner should run. Spreading load takes several rounds of operations, so the planner runs
+     * more often just after such an operation has ended.
+     */
+    private boolean isPlanningDue(long now) {
+        boolean continues = now - spreadMillis <= settings.planMillis();
+        return now - plannedMillis >= settings.planMillis() / (continues ? EAGER_PLANS : 1);
     }
 
     /**
@@ -300,21 +324,25 @@ public final class PlacementDriver {
     /**
      * Advances the running placement operations. In each pass, executes one step of every operation and commits the
      * results to the catalog (the cluster's replicated metadata). A step's result takes effect only through that
-     * commit. Stops after {@code passes} passes, or earlier if a pass changes nothing in the catalog.
+     * commit. Stops after the configured number of passes, or earlier if a pass changes nothing in the catalog.
      */
-    private void advance(long now, int passes) throws CatalogException {
-        for (int i = 0; i < passes && !state.running().isEmpty(); i++) {
+    private void advance(LongSupplier clock) throws CatalogException {
+        for (int i = 0; i < settings.passes() && !state.running().isEmpty(); i++) {
+            long now = clock.getAsLong();
             if (i > 0) {
                 // Reload between passes, so that this driver notices quickly if another driver has taken over the
                 // catalog.
                 load(now);
             }
             Changes changes = new Changes();
-            CatalogEdit edit = stepRunner.pass(newContext(now), changes);
+            CatalogEdit edit = stepRunner.pass(newContext(now), clock, changes);
             if (edit.isEmpty()) {
                 return;
             }
-            commit(edit, changes, now);
+            commit(edit, changes, clock.getAsLong());
+            if (changes.ended.stream().anyMatch(past -> Rule.spreadsLoad(past.by()))) {
+                spreadMillis = clock.getAsLong();
+            }
         }
     }
 

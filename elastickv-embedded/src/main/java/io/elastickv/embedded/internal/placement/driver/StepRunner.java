@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,7 @@ final class StepRunner {
     }
 
     /** Executes one step of every running operation and returns the resulting catalog change. */
-    CatalogEdit pass(DriverContext context, Changes changes) {
+    CatalogEdit pass(DriverContext context, LongSupplier clock, Changes changes) {
         attempts.keySet().retainAll(context.catalog().running().keySet());
         Map<CatalogOperation, CompletableFuture<StepResult>> results = new LinkedHashMap<>();
         for (CatalogOperation operation : context.catalog().running().values()) {
@@ -72,8 +73,9 @@ final class StepRunner {
             advances.replaceAll(one -> Map.entry(one.getKey(), valid(one, context)));
         }
         CatalogEdit edit = context.catalog().edit();
+        DriverContext afterwards = context.at(clock.getAsLong());
         for (Map.Entry<CatalogOperation, StepResult> advance : advances) {
-            take(advance.getKey(), advance.getValue(), context, edit, changes);
+            take(advance.getKey(), advance.getValue(), afterwards, edit, changes);
         }
         return edit;
     }

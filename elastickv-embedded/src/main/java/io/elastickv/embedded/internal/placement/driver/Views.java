@@ -5,10 +5,12 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 import io.elastickv.embedded.internal.placement.plan.Automation;
 import io.elastickv.embedded.internal.placement.plan.CatalogView;
 import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
+import io.elastickv.embedded.internal.placement.plan.Rule;
 import io.elastickv.embedded.internal.placement.plan.RunningOperation;
 import io.elastickv.embedded.internal.placement.plan.ShardState;
 import java.util.ArrayList;
@@ -57,7 +59,23 @@ final class Views {
         for (CatalogShard shard : context.catalog().shards().values()) {
             shards.add(state(shard));
         }
-        return new CatalogView(nodes, shards, running(false), settings());
+        return new CatalogView(nodes, shards, running(false), spreading(), settings());
+    }
+
+    private List<CatalogView.Spreading> spreading() {
+        List<CatalogView.Spreading> spreading = new ArrayList<>();
+        for (CatalogOperation running : context.catalog().running().values()) {
+            if (Rule.spreadsLoad(running.by())) {
+                spreading.add(new CatalogView.Spreading(running.operation(), context.now()));
+            }
+        }
+        for (PastOperation past : context.catalog().past()) {
+            if (Rule.spreadsLoad(past.by())) {
+                spreading.add(new CatalogView.Spreading(
+                        past.operation(), context.period().endOf(past)));
+            }
+        }
+        return spreading;
     }
 
     /**

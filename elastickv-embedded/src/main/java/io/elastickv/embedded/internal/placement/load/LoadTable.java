@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.placement.plan.Loads;
+import io.elastickv.embedded.internal.placement.plan.MemoryView;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.ShardLoad;
 import java.util.ArrayList;
@@ -33,6 +34,9 @@ public final class LoadTable {
      */
     public static final long SILENT_MILLIS = 5_000;
 
+    /** The fraction of the cluster's operations from which a load that starts or continues matters to the planner. */
+    private static final double NOTICEABLE_SHARE = 0.05;
+
     private static final int VERSION = 1;
     private static final int MAX_REPORT_BYTES = 16 << 20;
 
@@ -47,6 +51,8 @@ public final class LoadTable {
     private final double coldOpsPerSecond;
     private final Map<String, Received> byNode = new TreeMap<>();
     private final Map<Integer, Long> coldSince = new HashMap<>();
+    private final DepartedReads departed = new DepartedReads();
+    private final Trends trends = new Trends();
     /** The cached per-shard statistics, or null if {@link #byNode} has changed since they were computed. */
     private @Nullable SortedMap<Integer, ShardLoadStats> cachedStats;
 
@@ -79,6 +85,10 @@ public final class LoadTable {
                 // older timestamp means that the sender's clock was set back, not that the report was delayed.
                 && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
+            if (before != null) {
+                departed.compare(before.report, before.atMillis, report);
+            }
+            trends.record(report);
             byNode.put(report.node(), new Received(report, nowMillis));
             cachedStats = null;
         }
@@ -91,6 +101,8 @@ public final class LoadTable {
     public synchronized void clear() {
         byNode.clear();
         coldSince.clear();
+        departed.clear();
+        trends.retain(Map.of());
         cachedStats = null;
     }
 
@@ -101,8 +113,8 @@ public final class LoadTable {
             loads.put(
                     shard.shard(),
                     new ShardLoad(
-                            shard.opsPerSecond(),
-                            shard.steadyOpsPerSecond(),
+                            shard.opsPerSecond() + departed.reads(shard.shard(), nowMillis),
+                            shard.steadyOpsPerSecond() + departed.steadyReads(shard.shard(), nowMillis),
                             shard.writesPerSecond(),
                             shard.bytesPerSecond(),
                             shard.applyNanosPerSecond(),
@@ -113,7 +125,25 @@ public final class LoadTable {
         coldSince.keySet().retainAll(loads.keySet());
         Map<String, Double> use = new HashMap<>();
         byNode.forEach((node, heard) -> use.put(node, heard.report.utilization()));
-        return new Loads(loads, use);
+        trends.retain(loads);
+        double started = share(loads, Trends.Trend.STARTED);
+        // If all load has stopped, the clients may only be pausing, and the averages remain the best guess.
+        boolean paused = share(loads, Trends.Trend.STOPPED) > 1 - NOTICEABLE_SHARE;
+        if (!paused) {
+            loads.replaceAll((shard, load) -> trends.of(shard) == Trends.Trend.STOPPED ? load.stopped() : load);
+        }
+        return new Loads(loads, use, MemoryView.UNKNOWN, paused || started > NOTICEABLE_SHARE);
+    }
+
+    /** Returns the fraction of all operations that goes to shards with the given trend. */
+    private double share(Map<Integer, ShardLoad> loads, Trends.Trend trend) {
+        double all = 0;
+        double matching = 0;
+        for (Map.Entry<Integer, ShardLoad> shard : loads.entrySet()) {
+            all += shard.getValue().opsPerSecond();
+            matching += trends.of(shard.getKey()) == trend ? shard.getValue().opsPerSecond() : 0;
+        }
+        return all > 0 ? matching / all : 0;
     }
 
     private long coldSince(ShardLoadStats shard, long nowMillis) {

@@ -93,7 +93,7 @@ public record ShardLoadStats(
                 writes.writesPerSecond(),
                 steady,
                 bytes,
-                writes.applyNanosPerSecond(),
+                applyNanosPerSecond(reports, writes),
                 leader.entries(),
                 leader.sizeBytes(),
                 slots,
@@ -112,6 +112,22 @@ public record ShardLoadStats(
                 reports.stream().map(each -> each.replica().reading()).toList());
         readings.sort(Comparator.comparingDouble(MeterReading::writesPerSecond));
         return readings.get(readings.size() / 2);
+    }
+
+    /**
+     * Returns the time per second that applying the shard's writes takes. The time for one write varies among the
+     * replicas with what else their nodes are doing, so the median of three or more replicas is used.
+     */
+    private static double applyNanosPerSecond(List<ReplicaReport> reports, MeterReading writes) {
+        double[] perWrite = reports.stream()
+                .map(each -> each.replica().reading())
+                .filter(reading -> reading.writesPerSecond() > 0)
+                .mapToDouble(reading -> reading.applyNanosPerSecond() / reading.writesPerSecond())
+                .sorted()
+                .toArray();
+        return perWrite.length < 3
+                ? writes.applyNanosPerSecond()
+                : perWrite[perWrite.length / 2] * writes.writesPerSecond();
     }
 
     private static List<HotKey> hotKeys(Map<KeyOfSlot, Double> keys, SlotLoads slots) {

@@ -46,6 +46,15 @@ final class BudgetTracker {
         return null;
     }
 
+    /** Like {@link #refusesMove(long)}, but also checks the budgets of the sending and the receiving node. */
+    @Nullable
+    String refusesMove(int sender, int to, long size) {
+        String refusal = refusesMove(size);
+        return refusal == null && !(roomInto(to) && roomOutOf(sender))
+                ? "budget: the source or the target node has reached its limit of concurrent snapshot transfers"
+                : refusal;
+    }
+
     /** Returns whether the node may receive another snapshot. */
     boolean roomInto(int node) {
         return in[node] < budgets.movesInPerNode();

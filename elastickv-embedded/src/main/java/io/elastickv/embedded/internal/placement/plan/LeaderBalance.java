@@ -6,21 +6,19 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Balances the leaders across the nodes. A leadership transfer is the cheapest way to move load, because no data moves.
- * The rule works in three stages:
+ * Balances the leaders across the nodes, after {@link SpreadRule} has relieved the overloaded nodes. The rule keeps
+ * away from nodes among which load is being spread. It works in two stages:
  *
  * <ol>
- *   <li>Nodes whose total load is too high transfer leaderships to less loaded nodes.
  *   <li>Each shard's leadership returns to the node to which it was last transferred (the preferred node), if an
  *       election has moved it elsewhere.
  *   <li>Further transfers even out the part of each node's load that comes from leading shards, measured as a long-term
- *       average. This stage reacts to smaller imbalances than the first stage, but must not unbalance the nodes' total
- *       loads.
+ *       average. This stage reacts to small imbalances, but must not unbalance the nodes' total loads.
  * </ol>
  *
- * <p>In an idle cluster, the third stage balances the number of shards that each node leads instead of the load.
+ * <p>In an idle cluster, the second stage balances the number of shards that each node leads instead of the load.
  *
- * <p>If the cluster has load but no node needs to be relieved of it (see {@link Shortage}), the third stage only gives
+ * <p>If the cluster has load but no node needs to be relieved of it (see {@link Shortage}), the second stage only gives
  * leaderships to nodes that lead far fewer slots than average, such as new nodes.
  *
  * <p>A leadership transfer is planned only if both nodes involved end up with clearly less load than the busier one had
@@ -44,9 +42,6 @@ final class LeaderBalance {
     private final ShardTable shards;
     private final PlanSettings.Balance balance;
     private final double[] one;
-    /** The number of transfers that the budget for the current minute still allows. */
-    private int transfersLeft;
-
     /** The shard of the best transfer that the current search has found. {@link #bestTo} is the target node. */
     private int bestShard;
     /** The cost below which a shard is not worth a transfer. */
@@ -62,21 +57,9 @@ final class LeaderBalance {
      * @param gainPart the same minimum as a fraction of the shard's cost; the larger of the two minimums applies
      */
     private record Measure(
-            double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {
-
-        /** Returns whether this measure is the total load of a node. */
-        boolean whole() {
-            return kind == Kind.WHOLE_LOAD;
-        }
-
-        /** Returns whether this measure depends on the load. */
-        boolean isLoad() {
-            return kind == Kind.WHOLE_LOAD || kind == Kind.LEADING_LOAD;
-        }
-    }
+            double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {}
 
     private enum Kind {
-        WHOLE_LOAD,
         LEADING_LOAD,
         LEADERS,
         SLOTS
@@ -89,7 +72,6 @@ final class LeaderBalance {
         this.balance = planning.settings.balance();
         this.one = new double[shards.size];
         Arrays.fill(one, 1);
-        this.transfersLeft = planning.settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount - lastMinute();
     }
 
     void apply() {
@@ -97,19 +79,6 @@ final class LeaderBalance {
             return;
         }
         boolean spreads = planning.loaded && !planning.shortage.isNowhere();
-        if (spreads) {
-            Measure load = new Measure(
-                    nodes.load,
-                    shards.leadCost,
-                    planning.meanLoad,
-                    balance.gain() * planning.meanLoad,
-                    0,
-                    Kind.WHOLE_LOAD,
-                    "load");
-            even(load, balance.start(), balance.stop());
-        } else if (planning.loaded) {
-            recordWhyNotSpread();
-        }
         returnToPreferred();
         double meanLead = nodes.mean(nodes.steadyLead);
         if (planning.loaded && !spreads) {
@@ -137,21 +106,6 @@ final class LeaderBalance {
         }
     }
 
-    private int lastMinute() {
-        int count = 0;
-        for (int s = 0; s < shards.size; s++) {
-            count += planning.hasPassed(shards.state(s).stamps().transferredMillis(), 60_000) ? 0 : 1;
-        }
-        for (RunningOperation running : planning.running) {
-            count += running.operation() instanceof Operation.TransferLeader ? 1 : 0;
-        }
-        return count;
-    }
-
-    private boolean hasRoom() {
-        return transfersLeft > 0 && planning.budgets.refusesOperation() == null;
-    }
-
     /**
      * Returns whether the node's recent load from leading shards is above the mean of all nodes (if {@code high} is
      * true) or below it (if false). The planner chooses transfers by the long-term average of this load, which may be
@@ -165,7 +119,7 @@ final class LeaderBalance {
 
     private void even(Measure measure, double start, double stop) {
         for (int node : descending(measure.ofNode)) {
-            if (!hasRoom()) {
+            if (!planning.mayTransfer()) {
                 planning.recordNotDone(
                         RULE,
                         "the " + measure.unit,
@@ -183,17 +137,6 @@ final class LeaderBalance {
         }
     }
 
-    private void recordWhyNotSpread() {
-        for (int n = 0; n < nodes.size; n++) {
-            double share = nodes.load[n] / planning.meanLoad;
-            if (nodes.isUp(n) && share > balance.start()) {
-                String why = "the node carries " + Descriptions.share(share) + " times the mean load, but "
-                        + planning.shortage.whyNot(n);
-                planning.recordNotDone(RULE, "node " + nodes.name(n), why);
-            }
-        }
-    }
-
     /**
      * Gives leaderships to nodes that lead far fewer slots than average. Imbalances among the other nodes are left
      * unchanged.
@@ -204,7 +147,7 @@ final class LeaderBalance {
         double mean = nodes.mean(nodes.slotsLed);
         Measure led = new Measure(nodes.slotsLed, slots, mean, 0, LEAST_PART, Kind.SLOTS, "number of slots led");
         List<Integer> order = descending(nodes.slotsLed);
-        for (int i = order.size() - 1; i >= 0 && hasRoom(); i--) {
+        for (int i = order.size() - 1; i >= 0 && planning.mayTransfer(); i--) {
             int node = order.get(i);
             if (nodes.active[node] && nodes.slotsLed[node] < mean / balance.start()) {
                 fill(led, node, mean / balance.leaderStop());
@@ -213,17 +156,13 @@ final class LeaderBalance {
     }
 
     private boolean takes(Measure measure, int node) {
-        return !measure.isLoad() || planning.shortage.leavesRoomOn(node);
+        return measure.kind != Kind.LEADING_LOAD || planning.shortage.leavesRoomOn(node);
     }
 
     /**
      * Returns how much a shard must contribute to {@code measure} for a transfer of its leadership away from the node
      * to be worthwhile. This minimum is a quarter of the mean contribution of the shards that the node leads.
      * Transferring a shard that contributes less would reroute clients without noticeably changing the load.
-     *
-     * <p>If {@code measure} is the total load, the result is also at least a quarter of the node's load divided by its
-     * number of replicas. This matters for a node that is busy as the follower of a hot shard but leads only idle
-     * shards. Transferring the leadership of those shards would not relieve it.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;
@@ -234,14 +173,13 @@ final class LeaderBalance {
                 count++;
             }
         }
-        double led = count == 0 ? 0 : sum / count / 4;
-        return measure.whole() ? Math.max(led, measure.ofNode[node] / shards.countOn(node) / 4) : led;
+        return count == 0 ? 0 : sum / count / 4;
     }
 
     private void relieve(Measure measure, int node, double until) {
         int planned = 0;
         least = worthwhile(measure, node);
-        while (measure.ofNode[node] > until && hasRoom()) {
+        while (measure.ofNode[node] > until && planning.mayTransfer()) {
             bestReduction = 0;
             for (int i = 0; i < shards.countOn(node); i++) {
                 int shard = shards.on(node, i);
@@ -270,18 +208,20 @@ final class LeaderBalance {
         double led = 0;
         double leaders = 0;
         for (int n = 0; n < nodes.size; n++) {
-            led += measure.whole() ? nodes.leadLoad[n] : measure.ofNode[n];
+            led += measure.ofNode[n];
             leaders += nodes.leaders[n];
         }
         least = leaders == 0 ? 0 : led / leaders / 4;
-        while (measure.ofNode[node] < until && hasRoom()) {
+        // A node gives up a leadership only if it does not become one of the nodes that need to be filled.
+        double kept = measure.mean / balance.leaderStart();
+        while (measure.ofNode[node] < until && planning.mayTransfer()) {
             bestReduction = 0;
             for (int i = 0; i < shards.countOn(node); i++) {
                 int shard = shards.on(node, i);
                 int leader = shards.leader[shard];
                 if (leader != node
                         && leader != NodeTable.UNKNOWN
-                        && (measure.kind == Kind.SLOTS || measure.ofNode[leader] - measure.ofShard[shard] >= until)
+                        && (measure.kind == Kind.SLOTS || measure.ofNode[leader] - measure.ofShard[shard] >= kept)
                         && isMovable(shard)) {
                     for (int r = 0; r < shards.replicaCount(shard); r++) {
                         if (shards.node(shard, r) == node) {
@@ -313,6 +253,7 @@ final class LeaderBalance {
         double reduction = cost * (higher - after);
         if (after <= higher - Math.max(measure.gain, measure.gainPart * cost)
                 && reduction > bestReduction
+                && !planning.relief.isDisturbedBy(shard, to)
                 && isBearable(measure, shards.leadCost[shard], from, to)) {
             bestReduction = reduction;
             bestShard = shard;
@@ -322,7 +263,6 @@ final class LeaderBalance {
 
     private boolean isBearable(Measure measure, double cost, int from, int to) {
         return switch (measure.kind) {
-            case WHOLE_LOAD -> true;
             case LEADING_LOAD -> planning.keepsTotalLoadBalanced(cost, from, to);
             case LEADERS -> true;
             case SLOTS -> planning.bears(to, cost);
@@ -361,7 +301,7 @@ final class LeaderBalance {
                 continue;
             }
             int to = nodes.indexOf(preferred);
-            if (to == leader || to == NodeTable.UNKNOWN) {
+            if (to == leader || to == NodeTable.UNKNOWN || planning.relief.isDisturbedBy(s, to)) {
                 continue;
             }
             for (int r = 0; r < shards.replicaCount(s); r++) {
@@ -383,7 +323,6 @@ final class LeaderBalance {
     }
 
     private void add(int shard, int to, String reason) {
-        transfersLeft--;
         planning.transfer(RULE, shard, to, reason);
     }
 

@@ -10,8 +10,11 @@ import java.util.Map;
  *     it. A node without an entry has sent no recent report. If the map is empty, the utilization of every node is
  *     unknown.
  * @param memory the free memory of the nodes and the footprints of the shards
+ * @param changing whether a noticeable part of the load has started or stopped so recently that the averages are
+ *     misleading
  */
-public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode, MemoryView memory) {
+public record Loads(
+        Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode, MemoryView memory, boolean changing) {
 
     /** The loads of an idle cluster. */
     public static final Loads NONE = new Loads(Map.of());
@@ -23,7 +26,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
 
     /** Creates the loads of nodes that do not report their memory. */
     public Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNode) {
-        this(byShard, useByNode, MemoryView.UNKNOWN);
+        this(byShard, useByNode, MemoryView.UNKNOWN, false);
     }
 
     /** Creates the loads of nodes that do not report their utilization. */
@@ -33,7 +36,7 @@ public record Loads(Map<Integer, ShardLoad> byShard, Map<String, Double> useByNo
 
     /** Returns these loads with the given view of memory. */
     public Loads with(MemoryView view) {
-        return new Loads(byShard, useByNode, view);
+        return new Loads(byShard, useByNode, view, changing);
     }
 
     /** Returns the load of a shard, or {@link ShardLoad#NONE} if the load is unknown. */

@@ -7,6 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Merges adjacent shards that have both been cold (almost idle) for a long time.
  *
+ * <p>A hot spot that keeps moving leaves new shards behind wherever it has been, and under a background load those
+ * shards never become cold. While load is being spread and the cluster has many more shards than it started with, small
+ * shards are therefore also merged if they have had very little of the load for a minute.
+ *
  * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
  * same replica nodes are handled first. For any other pair, this class first moves the smaller shard's replicas, one at
  * a time, to the nodes of the larger shard. It then transfers the smaller shard's leadership to the node that leads the
@@ -16,6 +20,15 @@ final class MergeRule {
 
     private static final Rule RULE = Rule.MERGE;
     private static final int SLOTS = 16384;
+
+    /** The number of shards per node, in addition to the initial shards, above which shards are merged early. */
+    private static final int SPARE_SHARDS_PER_NODE = 8;
+
+    /** The minimum time from a split to an early merge. */
+    private static final long EARLY_MILLIS = 60_000;
+
+    /** The highest load of a shard that is merged early, as a fraction of the mean load of a node. */
+    private static final double EARLY_SHARE = 0.1;
 
     private final PlanningPass planning;
     private final NodeTable nodes;
@@ -83,15 +96,30 @@ final class MergeRule {
     private boolean isCold(int shard) {
         ShardLoad load = shards.load(shard);
         ShardStamps stamps = shards.state(shard).stamps();
-        long now = planning.now;
-        return load.coldSinceMillis() != ShardLoad.NOT_COLD
-                && now - load.coldSinceMillis() >= settings.coldMillis()
+        boolean cold = load.coldSinceMillis() != ShardLoad.NOT_COLD
+                && planning.now - load.coldSinceMillis() >= settings.coldMillis()
                 && load.opsPerSecond() < settings.coldOpsPerSecond()
-                && planning.hasPassed(stamps.splitMillis(), settings.coldMillis())
+                && planning.hasPassed(stamps.splitMillis(), settings.coldMillis());
+        return (cold || isLeftBehind(shard))
                 && shards.state(shard).relieved().isEmpty()
                 && planning.isFree(shard)
                 && planning.isHealthy(shard)
                 && shards.replicaCount(shard) == Math.min(planning.settings.replicationFactor(), nodes.activeCount);
+    }
+
+    private boolean hasTooManyShards() {
+        return remaining - settings.minShards() > SPARE_SHARDS_PER_NODE * nodes.activeCount
+                && !planning.hasPassed(planning.relief.lastMillis(), settings.coldMillis());
+    }
+
+    /** Returns whether the shard may be merged early because moving hot spots have left too many shards behind. */
+    private boolean isLeftBehind(int shard) {
+        double cost = (shards.leadCost[shard] + shards.replicaCost[shard]) * Math.max(1, shards.steadiness[shard]);
+        return hasTooManyShards()
+                && shards.hasLoadReport[shard]
+                && planning.isSmall(shard)
+                && planning.hasPassed(shards.state(shard).stamps().splitMillis(), EARLY_MILLIS)
+                && cost <= EARLY_SHARE * planning.meanLoad;
     }
 
     private boolean fits(int one, int other) {
@@ -120,18 +148,21 @@ final class MergeRule {
                             shards.state(left).epoch(),
                             shards.state(right).id(),
                             shards.state(right).epoch()),
-                    "this shard and shard " + shards.state(right).id() + " have each had less than "
-                            + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
-                            + (planning.now
-                                            - Math.max(
-                                                    shards.load(left).coldSinceMillis(),
-                                                    shards.load(right).coldSinceMillis()))
-                                    / 1000
-                            + " s and together hold "
-                            + Descriptions.bytes(shards.state(left).sizeBytes()
-                                    + shards.state(right).sizeBytes()));
+                    describeMerge(left, right));
             remaining--;
         }
+    }
+
+    private String describeMerge(int left, int right) {
+        long since =
+                Math.max(shards.load(left).coldSinceMillis(), shards.load(right).coldSinceMillis());
+        String load = since == ShardLoad.NOT_COLD || planning.now - since < settings.coldMillis()
+                ? " are two of " + remaining + " shards, have very little of the load,"
+                : " have each had less than " + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
+                        + (planning.now - since) / 1000 + " s";
+        return "this shard and shard " + shards.state(right).id() + load + " and together hold "
+                + Descriptions.bytes(
+                        shards.state(left).sizeBytes() + shards.state(right).sizeBytes());
     }
 
     private void followLeader(int stays, int follows) {
@@ -181,7 +212,7 @@ final class MergeRule {
                         shards.state(follows).id(), shards.state(follows).epoch(), nodes.name(from), nodes.name(to)),
                 "the shard is being prepared for a merge with shard "
                         + shards.state(stays).id() + ", which has a replica on " + nodes.name(to)
-                        + "; both shards are cold");
+                        + "; both shards have little load");
         shards.busy[stays] = true;
         remaining--;
     }
@@ -190,9 +221,9 @@ final class MergeRule {
         if (to == NodeTable.UNKNOWN) {
             return "the shard could be merged with its neighbor, but none of the neighbor's nodes can take a replica";
         }
-        String refusal = planning.budgets.refusesMove(size);
-        return refusal == null && (!planning.budgets.roomInto(to) || !planning.budgets.roomOutOf(shards.leader[shard]))
-                ? "budget: the source or the target node has reached its limit of concurrent snapshot transfers"
-                : refusal;
+        if (planning.relief.isDisturbedBy(shard, to)) {
+            return "the shard could be merged with its neighbor, but its nodes are busy spreading load";
+        }
+        return planning.budgets.refusesMove(shards.leader[shard], to, size);
     }
 }

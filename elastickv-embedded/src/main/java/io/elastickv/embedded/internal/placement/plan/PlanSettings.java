@@ -89,11 +89,10 @@ public record PlanSettings(
      *
      * @param moveMillis the time from a leadership transfer or a move of a shard until balancing may move the shard
      *     again
-     * @param splitMillis the time from a split to the next split; this time is short because the per-slot loads remain
-     *     valid across a split
+     * @param smallMoveMillis the same time for a small shard that is moved to spread load
      * @param failureMillis the time from a failed operation to the next attempt
      */
-    public record Cooldowns(long moveMillis, long splitMillis, long failureMillis) {}
+    public record Cooldowns(long moveMillis, long smallMoveMillis, long failureMillis) {}
 
     /**
      * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. Two

@@ -29,10 +29,11 @@ public final class Planner {
         new DrainRule(planning, targets).apply();
         HotKeyRule hotKeys = new HotKeyRule(planning);
         hotKeys.apply();
+        SpreadRule.apply(planning, targets, hotKeys);
         new MergeRule(planning, targets).apply();
         new LeaderBalance(planning).apply();
-        new SplitRule(planning, targets, hotKeys).apply();
-        ReplicaBalance.apply(planning, targets);
+        new SplitRule(planning, hotKeys).apply();
+        new ReplicaBalance(planning, targets).apply();
         new UndoSplitRule(planning).apply();
         return planning.toPlan();
     }

@@ -17,6 +17,12 @@ final class PlanningPass {
 
     private static final int KINDS_OF_NOT_DONE = 64;
 
+    /** Replicas are moved for balancing while at most one node per this many active nodes is unreachable. */
+    private static final int ABSENT_PART = 50;
+
+    /** The size up to which a shard is copied within a few seconds. */
+    private static final long SMALL_BYTES = 32L << 20;
+
     final PlanSettings settings;
     final long now;
     final NodeTable nodes;
@@ -29,8 +35,17 @@ final class PlanningPass {
     final double meanLoad;
     /** Whether the mean load is high enough to base decisions on it. */
     final boolean loaded;
+    /** See {@link Loads#changing}. */
+    final boolean loadsChange;
+
     /** The nodes whose load is worth spreading, and the nodes that can take more load. */
     final Shortage shortage;
+
+    /** The nodes among which load is being spread. */
+    final Relief relief;
+
+    /** The number of leadership transfers that the budget for the current minute still allows for balancing. */
+    private int transfersLeft;
 
     private final List<Plan.Step> steps = new ArrayList<>();
     private final Map<String, Plan.NotDone> notDone = new LinkedHashMap<>();
@@ -43,12 +58,18 @@ final class PlanningPass {
         this.shards = new ShardTable(catalog, loads, nodes);
         this.budgets = new BudgetTracker(settings.budgets(), nodes.size);
         this.memory = new MemoryTracker(loads.memory(), nodes, shards);
+        this.relief = new Relief(catalog.spreading(), now, nodes, shards);
+        this.transfersLeft = settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount;
+        for (int s = 0; s < shards.size; s++) {
+            transfersLeft -= hasPassed(shards.state(s).stamps().transferredMillis(), 60_000) ? 0 : 1;
+        }
         for (RunningOperation operation : catalog.running()) {
             expect(operation.operation());
         }
+        this.loadsChange = loads.changing();
         this.meanLoad = nodes.mean(nodes.load);
         this.loaded = meanLoad >= settings.costs().minNodeNanos() && meanLoad > 0;
-        this.shortage = new Shortage(nodes, shards, loads, settings.balance());
+        this.shortage = new Shortage(nodes, shards, loads, settings.balance(), relief);
     }
 
     /**
@@ -111,6 +132,19 @@ final class PlanningPass {
         return refusal == null;
     }
 
+    /** Returns whether the budgets allow another leadership transfer for balancing. */
+    boolean mayTransfer() {
+        return transfersLeft > 0 && budgets.refusesOperation() == null;
+    }
+
+    /**
+     * Returns whether so many nodes are temporarily unreachable that no replica should be moved for balancing. Such
+     * nodes distort the mean load and the mean number of replicas.
+     */
+    boolean awaitsNodes() {
+        return nodes.awaited * ABSENT_PART > nodes.activeCount;
+    }
+
     Plan toPlan() {
         Collection<Plan.NotDone> left = notDone.values();
         double most = 0;
@@ -148,7 +182,8 @@ final class PlanningPass {
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
-        double most = balance.stop() + (balance.start() - balance.stop()) / 3;
+        // On a saturated node, any additional load above the mean lowers the cluster's throughput.
+        double most = shortage.isSaturated(to) ? 1 : balance.stop() + (balance.start() - balance.stop()) / 3;
         return !loaded
                 || (nodes.load[to] + leadCost <= Math.max(most * meanLoad, nodes.load[from] * (1 - 1e-9))
                         && nodes.load[from] - leadCost >= Math.min(meanLoad / most, nodes.load[to])
@@ -185,8 +220,21 @@ final class PlanningPass {
      * shard again.
      */
     boolean hasCooled(int shard) {
+        return hasCooled(shard, settings.cooldowns().moveMillis());
+    }
+
+    /** Like {@link #hasCooled(int)}, for spreading load, which uses a shorter cooldown for small shards. */
+    boolean hasCooledForLoad(int shard) {
+        return isSmall(shard) ? hasCooled(shard, settings.cooldowns().smallMoveMillis()) : hasCooled(shard);
+    }
+
+    /** Returns whether the shard is so small that moving one of its replicas is cheap. */
+    boolean isSmall(int shard) {
+        return shards.state(shard).sizeBytes() <= SMALL_BYTES;
+    }
+
+    private boolean hasCooled(int shard, long millis) {
         ShardStamps stamps = shards.state(shard).stamps();
-        long millis = settings.cooldowns().moveMillis();
         return hasPassed(stamps.movedMillis(), millis) && hasPassed(stamps.transferredMillis(), millis);
     }
 
@@ -262,6 +310,7 @@ final class PlanningPass {
             if (operation instanceof Operation.RemoveReplica remove) {
                 drop(shard, nodes.indexOf(remove.node()));
             } else if (operation instanceof Operation.TransferLeader transfer) {
+                transfersLeft--;
                 if (shards.leader[shard] == nodes.indexOf(transfer.from())) {
                     lead(shard, shards.leader[shard], nodes.indexOf(transfer.to()));
                 }

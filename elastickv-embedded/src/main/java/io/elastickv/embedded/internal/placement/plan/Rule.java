@@ -23,9 +23,11 @@ public enum Rule {
      * leader and so gain nothing from being separate.
      */
     MERGE(false),
-    /** Balances the leaders across the nodes. */
+    /**
+     * Returns leaderships to their preferred nodes, and evens out how much each node leads, if necessary by a split.
+     */
     LEADER_BALANCE(false),
-    /** Balances the replicas by load. */
+    /** Transfers leaderships and moves replicas from overloaded nodes to nodes with spare capacity. */
     LOAD_BALANCE(false),
     /** Balances the number of replicas per node, as far as that is possible without unbalancing the load. */
     COUNT_BALANCE(false);
@@ -39,5 +41,10 @@ public enum Rule {
     /** Returns whether {@link Automation#REPAIRS} allows the operations of this rule. */
     public boolean isRepair() {
         return repair;
+    }
+
+    /** Returns whether the initiator of an operation, as the catalog records it, is a rule that spreads load. */
+    public static boolean spreadsLoad(String initiator) {
+        return SPLIT.name().equals(initiator) || LOAD_BALANCE.name().equals(initiator);
     }
 }

@@ -49,4 +49,9 @@ public record ShardLoad(
     double readPart() {
         return opsPerSecond > 0 ? Math.max(0, 1 - writesPerSecond / opsPerSecond) : 1;
     }
+
+    /** Returns a copy without any current load. The long-term average is kept. */
+    public ShardLoad stopped() {
+        return new ShardLoad(0, steadyOpsPerSecond, 0, 0, 0, SlotLoads.UNKNOWN, List.of(), coldSinceMillis);
+    }
 }

@@ -11,6 +11,10 @@ package io.elastickv.embedded.internal.placement.plan;
  * for that node's shards. This helps, for example, if a shard must keep its replicas in different zones and the only
  * nodes that it may move to are already busy.
  *
+ * <p>A node with few requests handles them in small batches, which can use up its CPU capacity although the node could
+ * handle far more requests in larger batches. Once load is being spread among some nodes (see {@link Relief}), those
+ * nodes therefore count as having spare capacity whatever their utilization is, and their shares of the load decide.
+ *
  * <p>If a node's load report does not include its CPU utilization, the node counts both as short of capacity and as
  * having spare capacity, so that only its share of the load matters.
  *
@@ -26,25 +30,41 @@ final class Shortage {
     /** A shard is unusually hot if its share of the load exceeds its share of the slots by this factor. */
     private static final double STANDS_OUT = 1.5;
 
+    /**
+     * A saturated node that carries less than this fraction of the mean load is busy with other work, so it cannot take
+     * more load by working in larger batches.
+     */
+    private static final double LEAST_ELASTIC = 0.4;
+
+    /** The loads of fewer shards than this say too little about how the load is distributed over the slots. */
+    private static final int LEAST_PARTS = 4;
+
     private final double scarce;
     private final double[] use;
     private final boolean[] reason;
     private final boolean[] room;
     private final boolean nowhere;
 
-    Shortage(NodeTable nodes, ShardTable shards, Loads loads, PlanSettings.Balance balance) {
+    Shortage(NodeTable nodes, ShardTable shards, Loads loads, PlanSettings.Balance balance, Relief relief) {
         scarce = balance.scarce();
         use = new double[nodes.size];
         reason = new boolean[nodes.size];
         room = new boolean[nodes.size];
         boolean bySlots = isSpreadBySlots(shards, nodes.activeCount);
-        int open = 0;
+        double mean = nodes.mean(nodes.load);
+        double busiest = 0;
         for (int n = 0; n < nodes.size; n++) {
             use[n] = loads.useOf(nodes.name(n));
-            room[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] > balance.room()));
+            busiest = use[n] > busiest ? use[n] : busiest;
+        }
+        // Nodes that share a resource measure nearly the same utilization. The gap to the busiest node rules them out.
+        double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
+        int open = 0;
+        for (int n = 0; n < nodes.size; n++) {
+            boolean elastic = relief.involves(n) && nodes.load[n] >= LEAST_ELASTIC * mean;
+            room[n] = bySlots || (loads.hasReported(nodes.name(n)) && (elastic || !(use[n] > roomy)));
             open += room[n] && nodes.active[n] ? 1 : 0;
         }
-        double mean = nodes.mean(nodes.load);
         boolean none = true;
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
@@ -62,8 +82,8 @@ final class Shortage {
 
     /**
      * Returns whether each shard's load is roughly proportional to its number of slots. The result is false if a
-     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or exceeds {@code 1 /
-     * activeCount}, which is one node's fair share. Both the short-term and the long-term average of the load are
+     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or if it exceeds both one
+     * node's fair share and {@code 1 / LEAST_PARTS}. Both the short-term and the long-term average of the load are
      * checked.
      */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
@@ -76,7 +96,8 @@ final class Shortage {
             steady += shards.load(s).steadyOpsPerSecond();
         }
         for (int s = 0; s < shards.size; s++) {
-            double part = Math.min(STANDS_OUT * shards.state(s).slotCount() / slots, 1.0 / activeCount);
+            double part = Math.min(
+                    STANDS_OUT * shards.state(s).slotCount() / slots, 1.0 / Math.min(activeCount, LEAST_PARTS));
             if (shards.load(s).opsPerSecond() > part * ops || shards.load(s).steadyOpsPerSecond() > part * steady) {
                 return false;
             }
@@ -87,6 +108,11 @@ final class Shortage {
     /** Returns whether the node's load justifies splitting its shards. */
     boolean isOn(int node) {
         return reason[node];
+    }
+
+    /** Returns whether the node has reported that it is short of capacity. */
+    boolean isSaturated(int node) {
+        return use[node] >= PlanSettings.DEFAULT.balance().scarce();
     }
 
     /** Returns whether the node may take load from a node that is short of capacity. */

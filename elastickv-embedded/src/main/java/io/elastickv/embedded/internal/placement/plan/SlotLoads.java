@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.placement.plan;
 
+import io.elastickv.api.SlotRange;
 import java.util.Arrays;
+import java.util.List;
 
 /** An immutable, sparse table of the operations per second of each slot. A slot without an entry has no load. */
 public final class SlotLoads {
@@ -78,6 +80,14 @@ public final class SlotLoads {
         for (int i = 0; i < slots.length; i++) {
             visitor.visit(slots[i], loads[i]);
         }
+    }
+
+    /** Returns whether no slot with a known load lies before or after the given ranges, which must be ascending. */
+    boolean isWithin(List<SlotRange> ranges) {
+        return slots.length == 0
+                || (slots[0] >= ranges.get(0).first()
+                        && slots[slots.length - 1]
+                                <= ranges.get(ranges.size() - 1).last());
     }
 
     /** Returns the sum of all loads. */

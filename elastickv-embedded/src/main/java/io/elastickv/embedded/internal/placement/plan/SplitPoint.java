@@ -13,10 +13,9 @@ import org.jspecify.annotations.Nullable;
  * every such cut too uneven. In that case, the shard is cut in two places, and the new shard gets the slots between the
  * two cuts.
  *
- * <p>A replica stores its data in buckets of 256 slots each. When a shard is split, whole buckets pass to the new shard
- * without copying. If the cut falls inside a bucket, keys and values have to be moved out of that bucket afterwards, by
- * the thread that also serves requests. A cut between two buckets is therefore preferred, even if a cut inside a bucket
- * would divide the load slightly more evenly.
+ * <p>A replica stores its data in buckets of 256 slots each. If a cut falls inside a bucket, both shards share that
+ * bucket's hash table. Where the exact part of the load matters little, a cut between two buckets is therefore
+ * preferred.
  *
  * @param childSlots the slots of the new shard
  * @param part the new shard's fraction of the load, from 0 to 1
@@ -33,6 +32,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
      */
     private static final double BORDER_ALLOWANCE = 0.1;
 
+    /** A single cut is preferred to two cuts if it misses the wanted part by at most this fraction of that part. */
+    private static final double GOOD_ENOUGH = 0.1;
+
     /** Returns the difference between the loads of the two parts, as a fraction of the total load. */
     double imbalance() {
         return Math.abs(1 - 2 * part);
@@ -44,33 +46,19 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
      */
     static @Nullable SplitPoint byLoad(List<SlotRange> slots, SlotLoads loads, double maxImbalance) {
         int[] slot = flatten(slots);
-        double[] before = new double[slot.length + 1];
-        for (int i = 0; i < slot.length; i++) {
-            before[i + 1] = before[i] + loads.of(slot[i]);
-        }
+        double[] before = prefixSums(slot, loads);
         double total = before[slot.length];
         if (slot.length < 2 || total <= 0) {
             return null;
         }
-        int hottest = 0;
-        for (int i = 1; i < slot.length; i++) {
-            if (before[i + 1] - before[i] > before[hottest + 1] - before[hottest]) {
-                hottest = i;
-            }
+        SplitPoint isolating = isolating(slot, before);
+        if (isolating != null) {
+            return isolating;
         }
-        double most = (before[hottest + 1] - before[hottest]) / total;
-        if (most > 0.5) {
-            return of(slot, hottest, hottest + 1, most, slot[hottest]);
-        }
-        int cut = 1;
-        for (int i = 2; i < slot.length; i++) {
-            if (Math.abs(total - 2 * before[i]) < Math.abs(total - 2 * before[cut])) {
-                cut = i;
-            }
-        }
+        int cut = nearestCut(before, total / 2);
         SplitPoint best = of(slot, cut, slot.length, (total - before[cut]) / total, -1);
         if (best.imbalance() > maxImbalance) {
-            best = window(slot, before, total, best);
+            best = window(slot, before, 0.5, best);
         } else {
             best = betweenBuckets(slot, before, total, best, maxImbalance);
         }
@@ -120,6 +108,60 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
         return best;
     }
 
+    /**
+     * Chooses a split that gives the new shard about the fraction {@code part} of the load, or that isolates a slot
+     * with more than half of the load. Returns null if no range of slots comes close to that fraction.
+     */
+    static @Nullable SplitPoint ofPart(List<SlotRange> slots, SlotLoads loads, double part) {
+        int[] slot = flatten(slots);
+        double[] before = prefixSums(slot, loads);
+        double total = before[slot.length];
+        if (slot.length < 2 || total <= 0) {
+            return null;
+        }
+        SplitPoint isolating = isolating(slot, before);
+        if (isolating != null) {
+            return isolating;
+        }
+        int tail = nearestCut(before, (1 - part) * total);
+        SplitPoint best = of(slot, tail, slot.length, 1 - before[tail] / total, -1);
+        if (Math.abs(best.part - part) > GOOD_ENOUGH * part) {
+            best = window(slot, before, part, best);
+        }
+        return Math.abs(best.part - part) <= part / 2 ? best : null;
+    }
+
+    /** Returns the position between two slots before which the load is closest to {@code load}. */
+    private static int nearestCut(double[] before, double load) {
+        int cut = 1;
+        for (int i = 2; i < before.length - 1; i++) {
+            if (Math.abs(load - before[i]) < Math.abs(load - before[cut])) {
+                cut = i;
+            }
+        }
+        return cut;
+    }
+
+    /** Returns the split that isolates a slot with more than half of the load, or null if there is no such slot. */
+    private static @Nullable SplitPoint isolating(int[] slot, double[] before) {
+        for (int i = 0; i < slot.length; i++) {
+            double part = (before[i + 1] - before[i]) / before[slot.length];
+            if (part > 0.5) {
+                return of(slot, i, i + 1, part, slot[i]);
+            }
+        }
+        return null;
+    }
+
+    /** Returns the total load of the slots before each position. The last element is the load of all slots. */
+    private static double[] prefixSums(int[] slot, SlotLoads loads) {
+        double[] before = new double[slot.length + 1];
+        for (int i = 0; i < slot.length; i++) {
+            before[i + 1] = before[i] + loads.of(slot[i]);
+        }
+        return before;
+    }
+
     /** Chooses a split into two halves with the same number of slots. Returns null if the shard has only one slot. */
     static @Nullable SplitPoint inTheMiddle(List<SlotRange> slots) {
         int[] slot = flatten(slots);
@@ -127,22 +169,22 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Uses a sliding window to find the range of consecutive slots whose load is closest to half of the shard's load.
-     * Returns the split that moves this range to the new shard, if that split divides the load more evenly than
-     * {@code best}, the best split found so far. Otherwise returns {@code best}.
+     * Uses a sliding window to find the range of consecutive slots whose load is closest to the fraction {@code part}
+     * of the shard's load. Returns the split that moves this range to the new shard, or {@code best} if that is closer.
      */
-    private static SplitPoint window(int[] slot, double[] before, double total, SplitPoint best) {
-        double distance = best.imbalance() * total;
+    private static SplitPoint window(int[] slot, double[] before, double part, SplitPoint best) {
+        double total = before[slot.length];
+        double distance = Math.abs(best.part - part) * total;
         int from = -1;
         int to = -1;
         int end = 1;
         for (int start = 0; start < slot.length; start++) {
             end = Math.max(end, start + 1);
-            while (end < slot.length && 2 * (before[end] - before[start]) < total) {
+            while (end < slot.length && before[end] - before[start] < part * total) {
                 end++;
             }
             for (int last = Math.max(start + 1, end - 1); last <= end; last++) {
-                double off = Math.abs(total - 2 * (before[last] - before[start]));
+                double off = Math.abs(part * total - (before[last] - before[start]));
                 if (off < distance && last - start < slot.length) {
                     distance = off;
                     from = start;

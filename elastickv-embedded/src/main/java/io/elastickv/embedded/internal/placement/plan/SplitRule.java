@@ -1,20 +1,13 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Splits shards that are too hot or too large.
- *
- * <p>A shard is too hot if its leader's node is overloaded and moving the whole shard cannot help. Moving cannot help
- * if the shard would overload whichever node received it, or if the other nodes have capacity for only a part of the
- * shard's load. {@link LeaderBalance} runs before this rule, so a shard is not split if a leadership transfer ends the
- * overload.
- *
- * <p>A node is overloaded only if it has a high share of the load and is also short of CPU capacity (see
- * {@link Shortage}). A split creates a new shard, whose leadership is immediately transferred to its replica on the
- * least loaded node.
+ * Splits shards that are too large, and splits shards to even out how much each node leads. The splits that relieve an
+ * overloaded node belong to {@link SpreadRule}.
  *
  * <p>If each node leads only a few shards, distributing whole shards cannot give the nodes equal loads. In that case, a
  * part of one shard is split off and gets its leader on a less loaded node. Such a split waits until no other placement
- * operation is running or planned.
+ * operation is running or planned. It is not made on a saturated node, where only the total load matters and every
+ * additional shard makes the batches smaller.
  */
 final class SplitRule {
 
@@ -35,29 +28,20 @@ final class SplitRule {
     private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
-    private final Targets targets;
     private final HotKeyRule hotKeys;
     private final PlanSettings.Splitting settings;
     private final PlanSettings.Balance balance;
 
-    SplitRule(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
+    SplitRule(PlanningPass planning, HotKeyRule hotKeys) {
         this.planning = planning;
         this.nodes = planning.nodes;
         this.shards = planning.shards;
-        this.targets = targets;
         this.hotKeys = hotKeys;
         this.settings = planning.settings.splitting();
         this.balance = planning.settings.balance();
     }
 
     void apply() {
-        if (planning.loaded && nodes.activeCount > 1) {
-            for (int n = 0; n < nodes.size; n++) {
-                if (nodes.isUp(n) && nodes.load[n] > balance.start() * planning.meanLoad && planning.shortage.isOn(n)) {
-                    splitHottestOf(n);
-                }
-            }
-        }
         for (int s = 0; s < shards.size; s++) {
             if (shards.state(s).sizeBytes() > settings.maxBytes() && planning.isFree(s) && planning.isHealthy(s)) {
                 splitForSize(s);
@@ -69,128 +53,11 @@ final class SplitRule {
     }
 
     /**
-     * Splits the shard with the highest load among those that the node leads and that may be split. Each run of the
-     * planner splits at most one shard per node, so that the next decision is based on the loads after the split.
-     */
-    private void splitHottestOf(int node) {
-        int hottest = -1;
-        double most = 0;
-        for (int i = 0; i < shards.countOn(node); i++) {
-            int shard = shards.on(node, i);
-            if (shards.leader[shard] == node && shards.leadCost[shard] > most && isSplittable(shard, node)) {
-                most = shards.leadCost[shard];
-                hottest = shard;
-            }
-        }
-        if (hottest >= 0) {
-            splitForLoad(hottest, node);
-        }
-    }
-
-    private boolean isSplittable(int shard, int node) {
-        double cost = shards.costOn(shard, node);
-        if (shards.busy[shard]
-                || cost < settings.minShare() * planning.meanLoad
-                || shards.load(shard).opsPerSecond() < settings.minOpsPerSecond()) {
-            return false;
-        }
-        if (hotKeys.dominant(shard) != null) {
-            planning.recordNotDone(
-                    RULE,
-                    shard,
-                    "a single key carries most of the shard's load, so hot-key relief applies instead of a split");
-            return false;
-        }
-        if (shards.state(shard).slotCount() < 2) {
-            planning.recordNotDone(RULE, shard, "the shard is overloaded, but has a single slot and cannot be split");
-            return false;
-        }
-        if (!planning.isFree(shard)
-                || !planning.hasPassed(
-                        shards.state(shard).stamps().splitMillis(),
-                        planning.settings.cooldowns().splitMillis())) {
-            planning.recordNotDone(
-                    RULE, shard, "the shard is in the cooldown after a recent split or a failed operation");
-            return false;
-        }
-        if (!planning.isHealthy(shard)) {
-            planning.recordNotDone(RULE, shard, "the shard is overloaded, but one of its replicas does not answer");
-            return false;
-        }
-        return cost > balance.start() * planning.meanLoad || onlySplitHelps(shard, node);
-    }
-
-    /**
-     * Returns whether only a split of the shard can reduce the load of {@code node}, which leads the shard. The first
-     * case that applies determines the result:
-     *
-     * <ol>
-     *   <li>False if a follower's node has the capacity to lead the whole shard, because a leadership transfer would
-     *       help.
-     *   <li>True if a follower's node has the capacity to lead half of the shard, as it could after a split.
-     *   <li>False if the whole replica can move from {@code node} to another node, which would also help.
-     *   <li>True otherwise.
-     * </ol>
-     */
-    private boolean onlySplitHelps(int shard, int node) {
-        double limit = nodes.load[node] - balance.gain() * planning.meanLoad;
-        boolean half = false;
-        for (int i = 0; i < shards.replicaCount(shard); i++) {
-            int other = shards.node(shard, i);
-            if (other != node && couldRelieve(shard, i)) {
-                if (nodes.load[other] + shards.leadCost[shard] <= limit) {
-                    return false;
-                }
-                half |= nodes.load[other] + shards.leadCost[shard] / 2 <= limit;
-            }
-        }
-        if (half) {
-            return true;
-        }
-        for (int n = 0; n < nodes.size; n++) {
-            if (n != node
-                    && planning.shortage.leavesRoomOn(n)
-                    && targets.fitsAmply(shard, n, shards.state(shard).sizeBytes())
-                    && targets.keepsZones(shard, node, n)
-                    && nodes.load[n] + shards.costOn(shard, node) <= limit) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /**
      * Returns true if the shard's replica {@code i} could lead a part that is split off and is on a node with spare
      * capacity.
      */
     private boolean couldRelieve(int shard, int i) {
         return planning.couldLead(shard, i) && planning.shortage.leavesRoomOn(shards.node(shard, i));
-    }
-
-    private void splitForLoad(int shard, int node) {
-        SlotLoads loads = shards.load(shard).slots();
-        if (loads.total() <= 0) {
-            planning.recordNotDone(
-                    RULE, shard, "the shard is overloaded, but the loads of its slots are not known yet");
-            return;
-        }
-        SplitPoint point = SplitPoint.byLoad(shards.state(shard).slots(), loads, settings.imbalance());
-        if (point == null) {
-            planning.recordNotDone(
-                    RULE,
-                    shard,
-                    "every possible split of the shard has an imbalance above "
-                            + Descriptions.percent(settings.imbalance()));
-            return;
-        }
-        String why = "the shard carries " + Descriptions.share(shards.costOn(shard, node) / planning.meanLoad)
-                + " times the mean load of a node and " + nodes.name(node) + " carries "
-                + Descriptions.share(nodes.load[node] / planning.meanLoad) + "; "
-                + (point.isolated() >= 0
-                        ? "slot " + point.isolated() + " is isolated with " + Descriptions.percent(point.part())
-                                + " of its load"
-                        : "the new shard gets " + Descriptions.percent(point.part()) + " of its load");
-        split(shard, point, chooseChildLeader(shard, point.part(), true), why);
     }
 
     /**
@@ -203,6 +70,8 @@ final class SplitRule {
         int high = nodes.highest(nodes.steadyLead);
         if (high == NodeTable.UNKNOWN
                 || !planning.shortage.isOn(high)
+                || planning.shortage.isSaturated(high)
+                || planning.relief.involves(high)
                 || mean < LEAST_LED * nodes.mean(nodes.steadyLoad)
                 || nodes.steadyLead[high] <= balance.stop() * mean
                 || nodes.leadLoad[high] <= balance.stop() * nodes.mean(nodes.leadLoad)) {
@@ -255,7 +124,7 @@ final class SplitRule {
                         + Descriptions.share(nodes.steadyLead[to] / mean)
                         + ", and transferring a whole shard would not improve the balance; the new shard gets "
                         + Descriptions.percent(point.part()) + " of the shard's load";
-                split(best, point, to, why);
+                split(Rule.LEADER_BALANCE, best, point, to, why);
             }
         }
     }
@@ -285,19 +154,20 @@ final class SplitRule {
             return;
         }
         split(
+                RULE,
                 shard,
                 point,
-                chooseChildLeader(shard, point.part(), false),
+                chooseChildLeader(shard, point.part()),
                 "the shard holds " + Descriptions.bytes(shards.state(shard).sizeBytes()) + ", more than "
                         + Descriptions.bytes(settings.maxBytes()));
     }
 
-    private void split(int shard, SplitPoint point, int to, String why) {
-        if (!planning.roomFor(RULE, shard)) {
+    private void split(Rule rule, int shard, SplitPoint point, int to, String why) {
+        if (!planning.roomFor(rule, shard)) {
             return;
         }
         planning.add(
-                RULE,
+                rule,
                 new Operation.SplitShard(
                         shards.state(shard).id(),
                         shards.state(shard).epoch(),
@@ -312,13 +182,13 @@ final class SplitRule {
      * load plus the load of leading the new shard is at most the current load of the node that leads the original
      * shard.
      */
-    private int chooseChildLeader(int shard, double part, boolean forLoad) {
+    private int chooseChildLeader(int shard, double part) {
         int leader = shards.leader[shard];
         int best = NodeTable.UNKNOWN;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             int other = shards.node(shard, i);
             if (other != leader
-                    && (forLoad ? couldRelieve(shard, i) : planning.couldLead(shard, i))
+                    && planning.couldLead(shard, i)
                     && nodes.load[other] + shards.leadCost[shard] * part <= nodes.load[leader]
                     && (best == NodeTable.UNKNOWN || nodes.load[other] < nodes.load[best])) {
                 best = other;

@@ -22,15 +22,14 @@
  *   <li>Draining nodes transfer their leaderships, then move their replicas, and are then removed from the cluster.
  *   <li>A key that causes nearly all the load of a hot shard gets hot-key relief, which spreads the key's reads over
  *       the replicas and limits its writes.
+ *   <li>Load is spread from overloaded nodes by leadership transfers, replica moves and splits, whichever evens out the
+ *       most load for the least effort. A shard is divided into pieces that fit the other nodes' spare capacity.
  *   <li>Adjacent shards that have been cold (almost idle) for a long time are merged.
- *   <li>Leaderships move off overloaded nodes, return to the node that is recorded as each shard's preferred leader,
- *       and are balanced among the nodes.
- *   <li>If a node is still overloaded and moving a whole shard cannot help, one of the node's shards is split. The same
- *       operation makes another node the leader of the new shard. When there is no other work, such a split is also
- *       used for a smaller imbalance: the nodes may lead so few shards that moving whole shards cannot bring them to
- *       within 10 % of the mean load.
- *   <li>Replicas are moved to balance the load. The number of replicas per node is then balanced, as far as that is
- *       possible without unbalancing the load.
+ *   <li>Leaderships return to the node that is recorded as each shard's preferred leader, and are balanced among the
+ *       nodes.
+ *   <li>Shards that are too large are split. When there is no other work and the nodes are not saturated, a split also
+ *       evens out nodes that lead so few shards that transfers cannot bring them to within 10 % of the mean.
+ *   <li>The number of replicas per node is balanced, as far as that is possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
  *       nodes for a long time.
  * </ol>
@@ -40,10 +39,10 @@
  * Load is expressed as a single cost in CPU nanoseconds per second. Every replica spends CPU time on applying log
  * entries, and the leader spends additional time on each operation and byte.
  *
- * <p>Leadership transfers and splits are based on the average load over a few seconds. Before the planner moves a
- * replica, the 30-second average must show the imbalance too. Otherwise, data would keep following a hot spot that
- * moves every minute. The 30-second average must also agree before the planner corrects a small imbalance in the load
- * from the shards that each node leads.
+ * <p>Leadership transfers, splits and moves of small shards are based on the average load over a few seconds. Before
+ * the planner moves a replica of a large shard, the 30-second average must show the imbalance too. The 30-second
+ * average must also agree before the planner corrects a small imbalance in the load from the shards that each node
+ * leads.
  *
  * <p>Client operations are processed in batches. Spreading them over more nodes makes the batches smaller, so each
  * operation costs more. The planner therefore normally spreads load only if one node is short of CPU capacity and
@@ -56,7 +55,8 @@
  *
  * <ul>
  *   <li>Balancing starts only when a node's load exceeds the mean by the configured factor {@code start}. It continues
- *       until the load has fallen to the mean times the lower factor {@code stop}.
+ *       until the load has fallen to the mean times the lower factor {@code stop}. The recent operations in the catalog
+ *       tell the planner that balancing has started (see {@link io.elastickv.embedded.internal.placement.plan.Relief}).
  *   <li>A leadership transfer or a replica move involves two nodes, and must lower the maximum of their loads by at
  *       least the configured amount {@code gain}. Each operation thus lowers the sum of the squares of all nodes' loads
  *       by at least {@code 2 * movedLoad * gain}. The sum cannot fall forever, so under a constant load there can be

@@ -122,7 +122,7 @@ final class DriverRig {
     void round() {
         world.tick(TICK_MILLIS);
         try {
-            driver.runIteration(clock(driver));
+            driver.runIteration(() -> clock(driver));
         } catch (CatalogException e) {
             assertThat(e.kind()).isNotNull();
         } catch (Killed e) {

@@ -103,7 +103,7 @@ class DriverSimulationTest {
 
         private boolean actsOn(PlacementDriver driver) {
             try {
-                driver.runIteration(rig.clock(driver));
+                driver.runIteration(() -> rig.clock(driver));
                 return random.nextInt(8) > 0;
             } catch (CatalogException | DriverRig.Killed e) {
                 return false;

@@ -496,7 +496,7 @@ class PlacementDriverTest {
                 return rig.store.commit(known, delta);
             }
         });
-        assertThatThrownBy(() -> behind.runIteration(rig.world.now)).isInstanceOf(CatalogException.class);
+        assertThatThrownBy(() -> behind.runIteration(() -> rig.world.now)).isInstanceOf(CatalogException.class);
         assertThat(rig.state().running().get(merge).at().phase()).isEqualTo(Phase.ABSORB);
         assertThat(rig.world.groups.get(2).given).isNotNull();
 
@@ -673,7 +673,7 @@ class PlacementDriverTest {
     void anotherDriverKeepsThisOneFromWriting() throws Exception {
         DriverRig rig = quiet(4, 4);
         PlacementDriver other = rig.newDriver();
-        other.runIteration(rig.world.now);
+        other.runIteration(() -> rig.world.now);
         rig.request(new Request.Move(0, "n1", "n4"));
         CatalogState known = other.state();
         CatalogDelta delta =
@@ -682,7 +682,7 @@ class PlacementDriverTest {
         // The two placement drivers take turns.
         for (int i = 0; i < 60; i++) {
             rig.round();
-            other.runIteration(rig.world.now);
+            other.runIteration(() -> rig.world.now);
         }
         assertThat(last(rig).outcome()).isEqualTo(Outcome.DONE);
         rig.settleAndCheck();

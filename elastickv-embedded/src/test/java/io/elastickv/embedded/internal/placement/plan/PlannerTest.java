@@ -22,6 +22,7 @@ final class PlannerTest {
     private final List<ShardState> shards = new ArrayList<>();
     private final List<RunningOperation> running = new ArrayList<>();
     private final Map<Integer, ShardLoad> loads = new HashMap<>();
+    private long shardBytes = 10 * MIB;
     private PlanSettings settings = PlanSettings.DEFAULT;
 
     private void nodes(String... names) {
@@ -46,7 +47,7 @@ final class PlannerTest {
                 java.util.Arrays.stream(replicas).map(ReplicaState::voter).toList(),
                 replicas[0],
                 replicas[0],
-                10 * MIB,
+                shardBytes,
                 List.of(),
                 ShardStamps.NONE);
         shards.add(shard);
@@ -226,10 +227,10 @@ final class PlannerTest {
     }
 
     @Test
-    void aShardThatNoNodeCouldCarryIsSplitInHalvesAndOneIsHandedOver() {
+    void aShardThatNoNodeCouldCarryLosesThePartThatAnotherNodeCanTake() {
         nodes("a", "b", "c");
         shard(1, "a", "b", "c");
-        load(1, 1000, 1000, 1000, 1000);
+        load(1, 1000, 1000, 1000);
         assertThat(operations()).containsExactly(new Operation.SplitShard(1, 1, List.of(new SlotRange(102, 199)), "b"));
     }
 
@@ -250,7 +251,7 @@ final class PlannerTest {
             shards.set(0, SimulatedCluster.stamped(shard, stamps));
             assertThat(operations()).as("%s", stamps).hasSize(1);
         }
-        shards.set(0, SimulatedCluster.stamped(shard, ShardStamps.NONE.split(NOW + 1000)));
+        shards.set(0, SimulatedCluster.stamped(shard, ShardStamps.NONE.failed(NOW + 1000)));
         assertThat(operations()).isEmpty();
     }
 
@@ -454,13 +455,14 @@ final class PlannerTest {
     }
 
     @Test
-    void aLoadThatIsNotThereToStayMovesNoData() {
+    void aLoadThatIsNotThereToStayMovesNoLargeShard() {
         nodes("a", "b", "c", "d", "e");
+        shardBytes = 100 * MIB;
         for (int i = 1; i <= 6; i++) {
             shard(i, "a", "b", "c");
             loads.put(i, new ShardLoad(1000, 1000, 0, 0, 200_000, SlotLoads.UNKNOWN, List.of(), ShardLoad.NOT_COLD));
         }
-        assertThat(plan().operations()).anyMatch(step -> step.rule() == Rule.LOAD_BALANCE);
+        assertThat(plan().operations()).anyMatch(PlannerTest::movesForLoad);
         for (int i = 10; i <= 15; i++) {
             // These shards have a steady load and are on other nodes.
             shard(i, "d", "e", "c");
@@ -469,7 +471,11 @@ final class PlannerTest {
         loads.replaceAll((i, load) -> i >= 10
                 ? load
                 : new ShardLoad(1000, 10, 0, 0, 200_000, SlotLoads.UNKNOWN, List.of(), ShardLoad.NOT_COLD));
-        assertThat(plan().operations()).noneMatch(step -> step.rule() == Rule.LOAD_BALANCE);
+        assertThat(plan().operations()).noneMatch(PlannerTest::movesForLoad);
+    }
+
+    private static boolean movesForLoad(Plan.Step step) {
+        return step.rule() == Rule.LOAD_BALANCE && step.operation() instanceof Operation.MoveReplica;
     }
 
     @Test

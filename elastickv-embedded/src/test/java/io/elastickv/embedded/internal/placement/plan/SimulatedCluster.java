@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,13 +28,15 @@ final class SimulatedCluster {
     /** The real number of slots. A simulation with more slots uses a multiple of this number. */
     static final int LAYER = 16384;
 
-    private static final int WRITE_NANOS = 3_000;
     private static final long SHARD_NOISE_MILLIS = 15_000;
 
     final SplittableRandom random;
     final TreeMap<String, NodeState> nodes = new TreeMap<>();
     final TreeMap<Integer, ShardState> shards = new TreeMap<>();
     final List<Pending> pending = new ArrayList<>();
+    /** The operations that spread load, with the last time at which each was running. */
+    private final Map<Pending, Long> spreading = new LinkedHashMap<>();
+
     final Map<String, Integer> counts = new TreeMap<>();
     /** The offered load of each slot, in operations per second. */
     final double[] slotOps;
@@ -50,6 +53,7 @@ final class SimulatedCluster {
     long now = 1_000_000;
     double failures;
     double writeShare = 0.5;
+    double writeNanos = 3_000;
     double noise = 0.05;
     /**
      * Noise that affects all slots of a shard equally for several seconds, as on machines that are occasionally busy
@@ -155,6 +159,8 @@ final class SimulatedCluster {
         now += 1000;
         observe();
         elect();
+        pending.forEach(running -> spreading.replace(running, now));
+        spreading.values().removeIf(ended -> now - ended > 120_000);
         for (Iterator<Pending> each = new ArrayList<>(pending).iterator(); each.hasNext(); ) {
             progress(each.next());
         }
@@ -167,6 +173,9 @@ final class SimulatedCluster {
         last = plan;
         for (Plan.Step step : plan.operations()) {
             start(step.operation());
+            if (Rule.spreadsLoad(step.rule().name())) {
+                spreading.put(pending.get(pending.size() - 1), now);
+            }
             counts.merge(step.rule().name(), 1, Integer::sum);
         }
     }
@@ -182,6 +191,10 @@ final class SimulatedCluster {
                 List.copyOf(nodes.values()),
                 List.copyOf(shards.values()),
                 pending.stream().map(p -> p.running).toList(),
+                spreading.entrySet().stream()
+                        .map(each ->
+                                new CatalogView.Spreading(each.getKey().running.operation(), each.getValue()))
+                        .toList(),
                 settings);
     }
 
@@ -249,12 +262,12 @@ final class SimulatedCluster {
                             steady,
                             sum * writeShare,
                             0,
-                            sum * writeShare * WRITE_NANOS,
+                            sum * writeShare * writeNanos,
                             SlotLoads.of(slots, ops),
                             List.of(),
                             coldSince.getOrDefault(shard.id(), ShardLoad.NOT_COLD)));
         }
-        return new Loads(loads, use(), memory.get());
+        return new Loads(loads, use()).with(memory.get());
     }
 
     /** Returns the CPU utilization that each node reports. */
@@ -530,7 +543,7 @@ final class SimulatedCluster {
                     ops,
                     ops * writeShare,
                     0,
-                    ops * writeShare * WRITE_NANOS,
+                    ops * writeShare * writeNanos,
                     SlotLoads.UNKNOWN,
                     List.of(),
                     ShardLoad.NOT_COLD);

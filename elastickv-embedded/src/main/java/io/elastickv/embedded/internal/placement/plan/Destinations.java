@@ -1,0 +1,125 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Finds the nodes that may take load from a shard.
+ *
+ * <p>A follower of the shard can take the leadership at any time. Another node needs a copy of the data. A small shard
+ * is copied within seconds, so it follows the short-term load. A large shard is copied only if the long-term load shows
+ * the imbalance too. Otherwise, much data would keep following a hot spot that moves every minute.
+ */
+final class Destinations {
+
+    /** A shard counts as losing its load if its long-term load exceeds its short-term load by this factor. */
+    private static final double FADING = 1.5;
+
+    private final PlanningPass planning;
+    private final NodeTable nodes;
+    private final ShardTable shards;
+    private final Targets targets;
+    private final Comparator<Integer> byLoad;
+    private final double steadyMean;
+
+    /** The active nodes with spare capacity, in ascending order of their load. */
+    private final List<Integer> open = new ArrayList<>();
+
+    /**
+     * The nodes that have just become reachable again and have not got their leaderships back yet. Their load is low
+     * only for the moment, so they are not given more replicas.
+     */
+    private final BitSet returning = new BitSet();
+
+    Destinations(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
+        this.targets = targets;
+        this.byLoad = Comparator.comparingDouble(n -> nodes.load[n]);
+        this.steadyMean = nodes.mean(nodes.steadyLoad);
+        for (int n = 0; n < nodes.size; n++) {
+            if (nodes.active[n] && planning.shortage.leavesRoomOn(n)) {
+                open.add(n);
+            }
+        }
+        for (int s = 0; s < shards.size; s++) {
+            String name = shards.state(s).preferredLeader();
+            int preferred = name == null ? NodeTable.UNKNOWN : nodes.indexOf(name);
+            if (preferred != NodeTable.UNKNOWN && preferred != shards.leader[s] && isRecent(preferred)) {
+                returning.set(preferred);
+            }
+        }
+        loadsChanged();
+    }
+
+    /** Must be called after the nodes' expected loads have changed. */
+    void loadsChanged() {
+        open.sort(byLoad.thenComparing(n -> n));
+    }
+
+    /** Returns the nodes with spare capacity, starting with the least loaded node. */
+    List<Integer> all() {
+        return open;
+    }
+
+    /**
+     * Returns the nodes that may take load of the shard from the node {@code from}, starting with the least loaded
+     * node. Among equally loaded nodes, followers come first.
+     *
+     * @param copies the maximum number of returned nodes that have no replica of the shard
+     */
+    List<Integer> of(int shard, int from, int copies) {
+        if (isFading(shard)) {
+            return List.of();
+        }
+        List<Integer> found = new ArrayList<>();
+        for (int i = 0; shards.leader[shard] == from && i < shards.replicaCount(shard); i++) {
+            int follower = shards.node(shard, i);
+            if (follower != from && planning.couldLead(shard, i) && planning.shortage.leavesRoomOn(follower)) {
+                found.add(follower);
+            }
+        }
+        found.sort(Comparator.naturalOrder());
+        int most = mayBeCopied(shard) ? found.size() + copies : 0;
+        for (int i = 0; i < open.size() && found.size() < most && nodes.load[open.get(i)] < planning.meanLoad; i++) {
+            if (takesCopy(shard, from, open.get(i))) {
+                found.add(open.get(i));
+            }
+        }
+        found.sort(byLoad);
+        return found;
+    }
+
+    /** Returns whether the shard's load is going away, as it does after a hot spot has moved to other slots. */
+    boolean isFading(int shard) {
+        return shards.steadiness[shard] > FADING;
+    }
+
+    private boolean mayBeCopied(int shard) {
+        return !planning.awaitsNodes()
+                && planning.isHealthy(shard)
+                && shards.replicaCount(shard) >= planning.settings.replicationFactor();
+    }
+
+    private boolean takesCopy(int shard, int from, int to) {
+        return targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
+                && targets.keepsZones(shard, from, to)
+                && !returning.get(to)
+                && (planning.isSmall(shard) || isLasting(shard, from, to));
+    }
+
+    /** Returns whether the long-term loads of the shard and of both nodes justify a move. */
+    private boolean isLasting(int shard, int from, int to) {
+        return shards.steadiness[shard] > 1 / FADING
+                && nodes.steadyLoad[from] > steadyMean
+                && nodes.steadyLoad[to] < steadyMean;
+    }
+
+    private boolean isRecent(int node) {
+        return planning.now - nodes.state(node).livenessSinceMillis()
+                < planning.settings.cooldowns().moveMillis();
+    }
+}

@@ -1,0 +1,225 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Spreads load from overloaded nodes to nodes with spare capacity, by leadership transfers, replica moves and splits.
+ *
+ * <p>The rule repeatedly takes the most loaded node, and chooses the {@link Shift} that evens out the most load for the
+ * least effort. All three kinds of operation compete in this choice, so a shard is split only if shifting whole shards
+ * is clearly worse, and a shard without load is never chosen.
+ *
+ * <p>One pass plans the complete layout. If the limits on concurrent operations delay a move, the rule still expects
+ * the move's effect. It therefore waits for the move instead of planning a worse operation that could start
+ * immediately.
+ *
+ * <p>Every shift clearly lowers the higher load of its two nodes, and thus the sum of the squares of all loads. Under a
+ * constant load, the rule therefore comes to rest.
+ */
+final class SpreadRule {
+
+    private static final Rule RULE = Rule.LOAD_BALANCE;
+
+    /** The weight of a shift that overloads its destination, which then has to pass some load on. */
+    private static final double OVERSHOOT_WEIGHT = 0.25;
+
+    /** The weight of splitting a shard that no node could carry. Shifting other shards cannot avoid that split. */
+    private static final double UNAVOIDABLE_WEIGHT = 10;
+
+    private final PlanningPass planning;
+    private final NodeTable nodes;
+    private final ShardTable shards;
+    private final PlanSettings.Balance balance;
+    private final double mean;
+    private final Destinations destinations;
+    private final LoadSplits splits;
+
+    /** The nodes whose load was too high when the pass began. */
+    private final BitSet overloaded = new BitSet();
+
+    /**
+     * The nodes that had so little load when the pass began that they get load even from nodes that are not overloaded.
+     */
+    private final BitSet underloaded = new BitSet();
+
+    private SpreadRule(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
+        this.balance = planning.settings.balance();
+        this.mean = planning.meanLoad;
+        this.destinations = new Destinations(planning, targets);
+        this.splits = new LoadSplits(planning, destinations, hotKeys);
+    }
+
+    static void apply(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
+        if (!planning.loaded || planning.nodes.activeCount < 2) {
+            return;
+        }
+        if (planning.shortage.isNowhere()) {
+            recordWhyNotSpread(planning);
+        } else if (UnsettledLoads.exist(planning)) {
+            planning.recordNotDone(
+                    RULE, "the load", "the loads are not known yet after a split, an election or a sudden change");
+        } else {
+            new SpreadRule(planning, targets, hotKeys).spread();
+        }
+    }
+
+    private static void recordWhyNotSpread(PlanningPass planning) {
+        NodeTable nodes = planning.nodes;
+        for (int n = 0; n < nodes.size; n++) {
+            double share = nodes.load[n] / planning.meanLoad;
+            if (nodes.isUp(n) && share > planning.settings.balance().start()) {
+                String why = "the node carries " + Descriptions.share(share) + " times the mean load, but "
+                        + planning.shortage.whyNot(n);
+                planning.recordNotDone(RULE, "node " + nodes.name(n), why);
+            }
+        }
+    }
+
+    private void spread() {
+        BitSet sources = new BitSet();
+        for (int n : destinations.all()) {
+            underloaded.set(n, nodes.load[n] < mean / balance.start());
+        }
+        for (int n = 0; n < nodes.size; n++) {
+            boolean continues = planning.relief.involves(n) && planning.shortage.isSaturated(n);
+            overloaded.set(n, nodes.load[n] > (continues ? balance.stop() : balance.start()) * mean);
+            sources.set(n, nodes.isUp(n) && (overloaded.get(n) || !underloaded.isEmpty()));
+        }
+        for (int from = mostLoaded(sources); from >= 0; from = mostLoaded(sources)) {
+            Shift best = bestShift(from);
+            if (best == null) {
+                sources.clear(from);
+                if (isOverloaded(from)) {
+                    planning.recordNotDone(
+                            RULE,
+                            "node " + nodes.name(from),
+                            "the node's load is above the mean, but no operation would make a clear difference");
+                }
+            } else if (!planning.roomFor(RULE, best.shard())) {
+                return;
+            } else if (best.part() < 1) {
+                splits.split(best.shard());
+            } else {
+                shiftWhole(best);
+            }
+            destinations.loadsChanged();
+        }
+    }
+
+    /** Returns the most loaded of the given nodes, or -1 if none of them is above the mean. */
+    private int mostLoaded(BitSet among) {
+        int most = -1;
+        for (int n = among.nextSetBit(0); n >= 0; n = among.nextSetBit(n + 1)) {
+            most = nodes.load[n] > (most < 0 ? mean : nodes.load[most]) ? n : most;
+        }
+        return most;
+    }
+
+    private boolean isOverloaded(int node) {
+        return overloaded.get(node) && nodes.load[node] > balance.stop() * mean;
+    }
+
+    private @Nullable Shift bestShift(int from) {
+        // Shifting much less than the node's average shard would disturb clients without a noticeable effect.
+        double least = nodes.load[from] / Math.max(1, shards.countOn(from)) / 4;
+        boolean mayDivide = isOverloaded(from) && planning.shortage.isOn(from);
+        boolean waits = mayDivide && waitsForOtherShards(from, least);
+        Shift best = null;
+        double most = 0;
+        for (int i = 0; i < shards.countOn(from); i++) {
+            int shard = shards.on(from, i);
+            if (shards.costOn(shard, from) < least) {
+                continue;
+            }
+            for (int to : isReady(shard) ? destinations.of(shard, from, 1) : List.<Integer>of()) {
+                Shift whole = new Shift(shard, from, to, 1);
+                double worth = whole.load(shards) < least ? 0 : worthOfWhole(whole);
+                if (worth > most) {
+                    most = worth;
+                    best = whole;
+                }
+            }
+            boolean unavoidable = shards.costOn(shard, from) > balance.start() * mean;
+            if (mayDivide && shards.leader[shard] == from && (unavoidable || !waits)) {
+                List<Shift> pieces = splits.piecesOf(shard);
+                double weight = unavoidable ? UNAVOIDABLE_WEIGHT : 1;
+                double worth = pieces.isEmpty() ? 0 : weight * pieces.get(0).worth(nodes, shards);
+                if (worth > most) {
+                    most = worth;
+                    best = pieces.get(0);
+                }
+            }
+        }
+        return best;
+    }
+
+    private boolean isReady(int shard) {
+        return planning.isFree(shard) && planning.hasCooledForLoad(shard);
+    }
+
+    /**
+     * Returns whether one of the node's loaded shards cannot be shifted at the moment, but soon. Shifting that shard
+     * later may make a split unnecessary.
+     */
+    private boolean waitsForOtherShards(int node, double least) {
+        for (int i = 0; i < shards.countOn(node); i++) {
+            int shard = shards.on(node, i);
+            if (shards.costOn(shard, node) >= least && !isReady(shard)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the worth of shifting a whole shard, or 0 if the shift is not allowed. */
+    private double worthOfWhole(Shift shift) {
+        double load = shift.load(shards);
+        double after = nodes.load[shift.to()] + load;
+        boolean overshoots = after > balance.stop() * mean;
+        boolean wanted = isOverloaded(shift.from())
+                || (underloaded.get(shift.to())
+                        && nodes.load[shift.to()] < mean / balance.stop()
+                        && nodes.load[shift.from()] - load >= mean / balance.stop());
+        if (!wanted
+                || after > nodes.load[shift.from()] - balance.gain() * mean
+                || (!shift.copiesData(shards) && !planning.mayTransfer())) {
+            return 0;
+        }
+        return shift.worth(nodes, shards) * (overshoots ? OVERSHOOT_WEIGHT : 1);
+    }
+
+    private void shiftWhole(Shift shift) {
+        int shard = shift.shard();
+        ShardState state = shards.state(shard);
+        String from = nodes.name(shift.from());
+        String to = nodes.name(shift.to());
+        String loads = from + " carries " + Descriptions.share(nodes.load[shift.from()] / mean)
+                + " times the mean load and " + to + " carries " + Descriptions.share(nodes.load[shift.to()] / mean);
+        String shifts = "shifts " + Descriptions.share(shift.load(shards) / mean);
+        if (!shift.copiesData(shards)) {
+            add(new Operation.TransferLeader(state.id(), state.epoch(), from, to), loads + "; the transfer " + shifts);
+            return;
+        }
+        String refusal = planning.budgets.refusesMove(shards.leader[shard], shift.to(), state.sizeBytes());
+        if (refusal != null) {
+            planning.recordNotDone(RULE, shard, refusal);
+            shards.busy[shard] = true;
+            shift.expect(nodes, shards);
+            return;
+        }
+        add(
+                new Operation.MoveReplica(state.id(), state.epoch(), from, to),
+                loads + "; the move copies " + Descriptions.bytes(state.sizeBytes()) + " and " + shifts
+                        + (shards.leader[shard] == shift.from() ? ", including the leadership" : ""));
+    }
+
+    private void add(Operation operation, String reason) {
+        planning.add(RULE, operation, reason);
+        planning.relief.include(operation);
+    }
+}
