@@ -57,6 +57,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private final StateReaders readers;
 
     private volatile boolean sound;
+    private volatile boolean lastWriteFailed;
 
     /** The latest snapshot fetch. Accessed only on the group's event loop. */
     private @Nullable SnapshotFetch fetch;
@@ -106,6 +107,11 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     /** Records that the replica has a durable, readable checkpoint. */
     public void markSound() {
         sound = true;
+    }
+
+    /** Returns whether the latest attempt to write a checkpoint has failed. May be called on any thread. */
+    public boolean lastWriteFailed() {
+        return lastWriteFailed;
     }
 
     public static Snapshot snapshot(CheckpointManifest manifest) {
@@ -182,6 +188,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             } finally {
                 background.end();
                 figures.ended();
+                lastWriteFailed = !done;
                 if (!done) {
                     figures.notWritten();
                 }

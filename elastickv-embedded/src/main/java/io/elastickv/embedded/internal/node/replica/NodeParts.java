@@ -99,7 +99,7 @@ public record NodeParts(
                 config.wallMillis().getAsLong(),
                 new SplittableRandom());
         core.markLosses(this::lossMarker);
-        core.limitReplays(() -> Math.max(LEAST_REPLAY_LIMIT, machine.store().size() / KEYS_PER_REPLAYED_ENTRY));
+        core.limitReplays(() -> replayLimit(machine, own));
         ReplicaGroup group = new ReplicaGroup(
                 loopOf.apply(id),
                 core,
@@ -115,6 +115,16 @@ public record NodeParts(
         }
         return new ShardHost(
                 request, frames, group, machine, own, new ShardEndpoint(group, machine, threads.readers()));
+    }
+
+    /**
+     * Returns the number of entries that a new replica may replay. A leader whose disk has no room for a checkpoint
+     * sets no limit, so that its replica can still be moved to another node.
+     */
+    private static long replayLimit(ShardStateMachine machine, ShardCheckpoints own) {
+        return own.lastWriteFailed()
+                ? RaftCore.NO_REPLAY_LIMIT
+                : Math.max(LEAST_REPLAY_LIMIT, machine.store().size() / KEYS_PER_REPLAYED_ENTRY);
     }
 
     /**

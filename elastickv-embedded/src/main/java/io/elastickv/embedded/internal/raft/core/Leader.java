@@ -35,7 +35,7 @@ final class Leader {
     private final AppendSender sender;
     private LongFunction<Optional<byte[]>> lossMarker = wallMillis -> Optional.empty();
 
-    private LongSupplier replayLimit = () -> Long.MAX_VALUE;
+    private LongSupplier replayLimit = () -> RaftCore.NO_REPLAY_LIMIT;
     private long termStartIndex;
     private long uncommittedBytes;
     private @Nullable String transferTarget;
@@ -233,15 +233,26 @@ final class Leader {
         if (s.replication.onResponse(ordinal, m, round, s.reads.round(), s.nowNanos)) {
             advanceCommit();
         }
-        Progress peer = s.replication.peer(ordinal);
-        boolean isNew = ordinal >= s.members.voters() && !m.matched() && m.rejectHintIndex() == 0;
-        if (isNew && peer.state == PeerProgress.State.PROBE && peer.matchIndex == 0) {
-            long limit = replayLimit.getAsLong();
-            boolean snapshot = s.log.firstIndex() > 1 || s.commitIndex / REPLAY_MARGIN > limit;
-            peer.snapshotFloor = snapshot ? Math.max(0, s.commitIndex - limit) : 0;
+        if (ordinal >= s.members.voters() && !m.matched() && m.rejectHintIndex() == 0) {
+            limitReplay(s.replication.peer(ordinal));
         }
         confirmRound();
         s.workPending = true;
+    }
+
+    /**
+     * Decides how new the snapshot of a learner with an empty log must be. The decision is not renewed while the
+     * learner fetches the snapshot, because the snapshot of a busy shard would then never be new enough.
+     */
+    private void limitReplay(Progress learner) {
+        long limit = replayLimit.getAsLong();
+        if (learner.state == PeerProgress.State.PROBE && learner.matchIndex == 0) {
+            boolean snapshot = s.log.firstIndex() > 1 || s.commitIndex / REPLAY_MARGIN > limit;
+            learner.snapshotFloor = snapshot ? Math.max(0, s.commitIndex - limit) : 0;
+        } else if (learner.snapshotFloor > 0 && limit == RaftCore.NO_REPLAY_LIMIT) {
+            learner.snapshotFloor = 0;
+            learner.probeFrom(learner.nextIndex);
+        }
     }
 
     /**

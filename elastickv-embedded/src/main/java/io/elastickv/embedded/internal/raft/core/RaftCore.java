@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftCore {
 
+    /** The value for {@link #limitReplays} that lets a new learner replay any number of entries. */
+    public static final long NO_REPLAY_LIMIT = Long.MAX_VALUE;
+
     /**
      * The number of already applied entries that stay cached. If this member becomes the leader, it can then send
      * recent entries to lagging followers without a disk read.
@@ -200,6 +203,9 @@ public final class RaftCore {
      * checkpoint is older, the learner asks for a new one. A log that is several times as long as the limit is not
      * replayed even if it is complete. Without a limit, adding a replica can take far longer than copying its data,
      * because a busy shard's log may have overwritten each key many times.
+     *
+     * @param entries supplies the limit. While no checkpoint can be written, it must supply {@link #NO_REPLAY_LIMIT},
+     *     which also releases the learners that are already waiting for a checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);

@@ -8,7 +8,7 @@ final class SnapshotNeed {
     private final CoreState s;
     private final Follower follower;
 
-    /** The index after which the current leader's log starts, as reported by that leader. */
+    /** The index that a snapshot must include, according to the current leader's latest notice. */
     private long leastOfLeader;
 
     private boolean fetching;
@@ -26,7 +26,9 @@ final class SnapshotNeed {
     }
 
     void required(long leastIndex) {
-        leastOfLeader = Math.max(leastOfLeader, leastIndex);
+        // The leader lowers the index if it cannot write a new checkpoint. A delayed notice does no harm, because the
+        // leader repeats its notice until this member has a sufficient snapshot.
+        leastOfLeader = leastIndex;
         s.workPending = true;
     }
 

@@ -155,6 +155,11 @@ final class SimNode {
                 cluster.wallMillis(),
                 cluster.random.split(),
                 cluster.mutation.rules());
+        if (cluster.mutation.isNone() && place % 2 == 0) {
+            // Every third start stands for a node that cannot write checkpoints after a while.
+            long liftedNanos = mine % 3 == 0 ? cluster.nowNanos + 500 * SimCluster.MILLI : Long.MAX_VALUE;
+            core.limitReplays(() -> cluster.nowNanos < liftedNanos ? place : RaftCore.NO_REPLAY_LIMIT);
+        }
         if (cluster.mutation.idles()) {
             core.allowQuiescence();
         }
