@@ -109,7 +109,9 @@ public final class LoadTable {
     /** Returns the loads as input for the planner. */
     public synchronized Loads loads(long nowMillis) {
         Map<Integer, ShardLoad> loads = new HashMap<>();
+        Map<Integer, Trends.Trend> trendByShard = new HashMap<>();
         for (ShardLoadStats shard : shards(nowMillis).values()) {
+            trendByShard.put(shard.shard(), trends.of(shard.shard(), shard.opsPerSecond()));
             loads.put(
                     shard.shard(),
                     new ShardLoad(
@@ -126,22 +128,24 @@ public final class LoadTable {
         Map<String, Double> use = new HashMap<>();
         byNode.forEach((node, heard) -> use.put(node, heard.report.utilization()));
         trends.retain(loads);
-        double started = share(loads, Trends.Trend.STARTED);
+        double started = share(loads, trendByShard, Trends.Trend.STARTED);
         // If all load has stopped, the clients may only be pausing, and the averages remain the best guess.
-        boolean paused = share(loads, Trends.Trend.STOPPED) > 1 - NOTICEABLE_SHARE;
+        boolean paused = share(loads, trendByShard, Trends.Trend.STOPPED) > 1 - NOTICEABLE_SHARE;
         if (!paused) {
-            loads.replaceAll((shard, load) -> trends.of(shard) == Trends.Trend.STOPPED ? load.stopped() : load);
+            loads.replaceAll((shard, load) -> trendByShard.get(shard) == Trends.Trend.STOPPED ? load.stopped() : load);
         }
         return new Loads(loads, use, MemoryView.UNKNOWN, paused || started > NOTICEABLE_SHARE);
     }
 
     /** Returns the fraction of all operations that goes to shards with the given trend. */
-    private double share(Map<Integer, ShardLoad> loads, Trends.Trend trend) {
+    private static double share(
+            Map<Integer, ShardLoad> loads, Map<Integer, Trends.Trend> trendByShard, Trends.Trend trend) {
         double all = 0;
         double matching = 0;
         for (Map.Entry<Integer, ShardLoad> shard : loads.entrySet()) {
             all += shard.getValue().opsPerSecond();
-            matching += trends.of(shard.getKey()) == trend ? shard.getValue().opsPerSecond() : 0;
+            matching +=
+                    trendByShard.get(shard.getKey()) == trend ? shard.getValue().opsPerSecond() : 0;
         }
         return all > 0 ? matching / all : 0;
     }

@@ -36,6 +36,9 @@ final class Trends {
     /** A load has started if the last rate is above this multiple of the average, as it is for about one second. */
     private static final double STARTED_ABOVE = 2.5;
 
+    /** If the leader serves less than this fraction of a shard's operations, its trend says nothing about the shard. */
+    private static final double LEAST_SHARE_OF_LEADER = 0.15;
+
     private record Sample(String node, long wallMillis, MeterReading reading, Trend trend) {}
 
     private final Map<Integer, Sample> byShard = new HashMap<>();
@@ -81,9 +84,14 @@ final class Trends {
         return sum;
     }
 
-    Trend of(int shard) {
+    /** Returns the trend of a shard whose replicas together report the given rate of operations. */
+    Trend of(int shard, double opsPerSecond) {
         Sample sample = byShard.get(shard);
-        return sample == null ? Trend.STEADY : sample.trend;
+        if (sample == null) {
+            return Trend.STEADY;
+        }
+        double ofLeader = sample.reading.readsPerSecond() + sample.reading.writesPerSecond();
+        return ofLeader < LEAST_SHARE_OF_LEADER * opsPerSecond ? Trend.STEADY : sample.trend;
     }
 
     /** Forgets all shards that are not keys of the given map. */
