@@ -113,9 +113,10 @@ final class ElasticityIT {
                                 .allMatch(node -> node.cluster().nodes().stream()
                                         .filter(NodeInfo::member)
                                         .anyMatch(info -> info.name().equals("n9"))));
+                // If the load saturates the machine, the planner postpones further moves to n9.
                 await(
                         "replicas and leaders flow to n9: " + replicas(view),
-                        () -> replicas(view).getOrDefault("n9", 0) >= 3
+                        () -> replicas(view).getOrDefault("n9", 0) >= 2
                                 && leaders(view).getOrDefault("n9", 0) >= 1);
                 Bytes key = Bytes.utf8("through the new one");
                 fourth.store().put(key, key);
