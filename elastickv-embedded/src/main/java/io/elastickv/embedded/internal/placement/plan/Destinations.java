@@ -17,6 +17,15 @@ final class Destinations {
     /** A shard counts as losing its load if its long-term load exceeds its short-term load by this factor. */
     private static final double FADING = 1.5;
 
+    /**
+     * The number of rejected nodes after which the searches of a pass examine only {@link #SHORT_SEARCH} nodes. If few
+     * nodes can take a copy, for example because most are full, trying every node for every shard would take seconds in
+     * a large cluster. The most loaded nodes are handled first, so their shards get the complete search.
+     */
+    private static final int MOST_REJECTIONS = 500_000;
+
+    private static final int SHORT_SEARCH = 8;
+
     private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
@@ -32,6 +41,8 @@ final class Destinations {
      * only for the moment, so they are not given more replicas.
      */
     private final BitSet returning = new BitSet();
+
+    private int rejections;
 
     Destinations(PlanningPass planning, Targets targets) {
         this.planning = planning;
@@ -84,9 +95,12 @@ final class Destinations {
         }
         found.sort(Comparator.naturalOrder());
         int most = mayBeCopied(shard) ? found.size() + copies : 0;
-        for (int i = 0; i < open.size() && found.size() < most && nodes.load[open.get(i)] < planning.meanLoad; i++) {
+        int examined = rejections < MOST_REJECTIONS ? open.size() : Math.min(open.size(), SHORT_SEARCH);
+        for (int i = 0; i < examined && found.size() < most && nodes.load[open.get(i)] < planning.meanLoad; i++) {
             if (takesCopy(shard, from, open.get(i))) {
                 found.add(open.get(i));
+            } else {
+                rejections++;
             }
         }
         found.sort(byLoad);
@@ -99,7 +113,10 @@ final class Destinations {
     }
 
     private boolean mayBeCopied(int shard) {
+        // Other nodes are overloaded only until the returning nodes lead again, which does not justify a large copy.
+        boolean temporary = returning.cardinality() * PlanningPass.ABSENT_PART > nodes.activeCount;
         return !planning.awaitsNodes()
+                && (planning.isSmall(shard) || !temporary)
                 && planning.isHealthy(shard)
                 && shards.replicaCount(shard) >= planning.settings.replicationFactor();
     }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Merges adjacent shards that have both been cold (almost idle) for a long time.
  *
  * <p>A hot spot that keeps moving leaves new shards behind wherever it has been, and under a background load those
- * shards never become cold. While load is being spread and the cluster has many more shards than it started with, small
- * shards are therefore also merged if they have had very little of the load for a minute.
+ * shards never become cold. While the planner keeps splitting shards and the cluster has many more shards than it
+ * started with, small shards are therefore also merged if they have had very little of the load for a minute.
  *
  * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
  * same replica nodes are handled first. For any other pair, this class first moves the smaller shard's replicas, one at
@@ -109,7 +109,7 @@ final class MergeRule {
 
     private boolean hasTooManyShards() {
         return remaining - settings.minShards() > SPARE_SHARDS_PER_NODE * nodes.activeCount
-                && !planning.hasPassed(planning.relief.lastMillis(), settings.coldMillis());
+                && !planning.hasPassed(planning.relief.lastSplitMillis(), settings.coldMillis());
     }
 
     /** Returns whether the shard may be merged early because moving hot spots have left too many shards behind. */

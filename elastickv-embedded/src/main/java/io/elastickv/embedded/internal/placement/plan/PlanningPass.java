@@ -18,7 +18,7 @@ final class PlanningPass {
     private static final int KINDS_OF_NOT_DONE = 64;
 
     /** Replicas are moved for balancing while at most one node per this many active nodes is unreachable. */
-    private static final int ABSENT_PART = 50;
+    static final int ABSENT_PART = 50;
 
     /** The size up to which a shard is copied within a few seconds. */
     private static final long SMALL_BYTES = 32L << 20;
@@ -59,10 +59,8 @@ final class PlanningPass {
         this.budgets = new BudgetTracker(settings.budgets(), nodes.size);
         this.memory = new MemoryTracker(loads.memory(), nodes, shards);
         this.relief = new Relief(catalog.spreading(), now, nodes, shards);
-        this.transfersLeft = settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount;
-        for (int s = 0; s < shards.size; s++) {
-            transfersLeft -= hasPassed(shards.state(s).stamps().transferredMillis(), 60_000) ? 0 : 1;
-        }
+        this.transfersLeft =
+                settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount - countRecentTransfers(catalog);
         for (RunningOperation operation : catalog.running()) {
             expect(operation.operation());
         }
@@ -70,6 +68,20 @@ final class PlanningPass {
         this.meanLoad = nodes.mean(nodes.load);
         this.loaded = meanLoad >= settings.costs().minNodeNanos() && meanLoad > 0;
         this.shortage = new Shortage(nodes, shards, loads, settings.balance(), relief);
+    }
+
+    /** Counts the transfers of the last minute. The timestamps alone show only the latest transfer of each shard. */
+    private int countRecentTransfers(CatalogView catalog) {
+        int stamped = 0;
+        for (ShardState shard : catalog.shards()) {
+            stamped += hasPassed(shard.stamps().transferredMillis(), 60_000) ? 0 : 1;
+        }
+        int remembered = 0;
+        for (CatalogView.Spreading past : catalog.spreading()) {
+            boolean recent = past.endedMillis() != now && !hasPassed(past.endedMillis(), 60_000);
+            remembered += recent && past.operation() instanceof Operation.TransferLeader ? 1 : 0;
+        }
+        return Math.max(stamped, remembered);
     }
 
     /**
@@ -178,12 +190,15 @@ final class PlanningPass {
      * Returns whether the total loads of the nodes {@code from} and {@code to} stay close to the mean after a
      * leadership transfer between them. The work of leading shards is only one part of a node's total load. A transfer
      * that evens out this part could unbalance the total loads, and the planner would then immediately undo the
-     * transfer.
+     * transfer. The result is false if either node is saturated: there, every transfer costs throughput, and
+     * {@link SpreadRule} makes the transfers that are worth that cost.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
-        // On a saturated node, any additional load above the mean lowers the cluster's throughput.
-        double most = shortage.isSaturated(to) ? 1 : balance.stop() + (balance.start() - balance.stop()) / 3;
+        if (shortage.isSaturated(from) || shortage.isSaturated(to)) {
+            return false;
+        }
+        double most = balance.stop() + (balance.start() - balance.stop()) / 3;
         return !loaded
                 || (nodes.load[to] + leadCost <= Math.max(most * meanLoad, nodes.load[from] * (1 - 1e-9))
                         && nodes.load[from] - leadCost >= Math.min(meanLoad / most, nodes.load[to])

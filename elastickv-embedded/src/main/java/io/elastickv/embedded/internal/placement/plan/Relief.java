@@ -18,23 +18,25 @@ final class Relief {
     private final NodeTable nodes;
     private final ShardTable shards;
     private final boolean[] involved;
-    private long lastMillis = ShardStamps.NEVER;
+    private long lastSplitMillis = ShardStamps.NEVER;
 
     Relief(List<CatalogView.Spreading> operations, long now, NodeTable nodes, ShardTable shards) {
         this.nodes = nodes;
         this.shards = shards;
         this.involved = new boolean[nodes.size];
         for (CatalogView.Spreading spreading : operations) {
-            lastMillis = Math.max(lastMillis, spreading.endedMillis());
+            if (spreading.operation() instanceof Operation.SplitShard) {
+                lastSplitMillis = Math.max(lastSplitMillis, spreading.endedMillis());
+            }
             if (!ShardStamps.hasPassed(spreading.endedMillis(), now, LASTING_MILLIS)) {
                 include(spreading.operation());
             }
         }
     }
 
-    /** Returns the last time at which load was being spread anywhere, or {@link ShardStamps#NEVER}. */
-    long lastMillis() {
-        return lastMillis;
+    /** Returns the last time at which the planner split any shard, or {@link ShardStamps#NEVER}. */
+    long lastSplitMillis() {
+        return lastSplitMillis;
     }
 
     /** Includes the nodes that take part in the operation. */

@@ -55,9 +55,10 @@ final class Shortage {
         double busiest = 0;
         for (int n = 0; n < nodes.size; n++) {
             use[n] = loads.useOf(nodes.name(n));
-            busiest = use[n] > busiest ? use[n] : busiest;
+            busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
         // Nodes that share a resource measure nearly the same utilization. The gap to the busiest node rules them out.
+        // Only nodes above the mean load count as the busiest node, because only those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * least effort. All three kinds of operation compete in this choice, so a shard is split only if shifting whole shards
  * is clearly worse, and a shard without load is never chosen.
  *
- * <p>One pass plans the complete layout. If the limits on concurrent operations delay a move, the rule still expects
- * the move's effect. It therefore waits for the move instead of planning a worse operation that could start
+ * <p>One pass plans the complete layout. If a budget delays a move or a transfer, the rule still expects that
+ * operation's effect. It therefore waits for the operation instead of planning a worse operation that could start
  * immediately.
  *
  * <p>Every shift clearly lowers the higher load of its two nodes, and thus the sum of the squares of all loads. Under a
@@ -27,6 +27,12 @@ final class SpreadRule {
 
     /** The weight of splitting a shard that no node could carry. Shifting other shards cannot avoid that split. */
     private static final double UNAVOIDABLE_WEIGHT = 10;
+
+    /**
+     * The number of delayed shifts after which a pass leaves each node at its first delayed shift. Planning thousands
+     * of shifts that cannot start would take seconds in a large cluster.
+     */
+    private static final int MOST_DELAYED = 64;
 
     private final PlanningPass planning;
     private final NodeTable nodes;
@@ -90,6 +96,7 @@ final class SpreadRule {
             overloaded.set(n, nodes.load[n] > (continues ? balance.stop() : balance.start()) * mean);
             sources.set(n, nodes.isUp(n) && (overloaded.get(n) || !underloaded.isEmpty()));
         }
+        int delayed = 0;
         for (int from = mostLoaded(sources); from >= 0; from = mostLoaded(sources)) {
             Shift best = bestShift(from);
             if (best == null) {
@@ -104,8 +111,8 @@ final class SpreadRule {
                 return;
             } else if (best.part() < 1) {
                 splits.split(best.shard());
-            } else {
-                shiftWhole(best);
+            } else if (!shiftWhole(best) && ++delayed > MOST_DELAYED) {
+                sources.clear(from);
             }
             destinations.loadsChanged();
         }
@@ -185,16 +192,22 @@ final class SpreadRule {
                 || (underloaded.get(shift.to())
                         && nodes.load[shift.to()] < mean / balance.stop()
                         && nodes.load[shift.from()] - load >= mean / balance.stop());
-        if (!wanted
-                || after > nodes.load[shift.from()] - balance.gain() * mean
-                || (!shift.copiesData(shards) && !planning.mayTransfer())) {
+        if (!wanted || after > nodes.load[shift.from()] - balance.gain() * mean) {
             return 0;
         }
         return shift.worth(nodes, shards) * (overshoots ? OVERSHOOT_WEIGHT : 1);
     }
 
-    private void shiftWhole(Shift shift) {
+    /** Plans the shift of a whole shard. Returns false if a budget delays the shift. */
+    private boolean shiftWhole(Shift shift) {
         int shard = shift.shard();
+        String refusal = refusalOf(shift);
+        if (refusal != null) {
+            planning.recordNotDone(RULE, shard, refusal);
+            shards.busy[shard] = true;
+            shift.expect(nodes, shards);
+            return false;
+        }
         ShardState state = shards.state(shard);
         String from = nodes.name(shift.from());
         String to = nodes.name(shift.to());
@@ -203,19 +216,21 @@ final class SpreadRule {
         String shifts = "shifts " + Descriptions.share(shift.load(shards) / mean);
         if (!shift.copiesData(shards)) {
             add(new Operation.TransferLeader(state.id(), state.epoch(), from, to), loads + "; the transfer " + shifts);
-            return;
-        }
-        String refusal = planning.budgets.refusesMove(shards.leader[shard], shift.to(), state.sizeBytes());
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
-            shards.busy[shard] = true;
-            shift.expect(nodes, shards);
-            return;
+            return true;
         }
         add(
                 new Operation.MoveReplica(state.id(), state.epoch(), from, to),
                 loads + "; the move copies " + Descriptions.bytes(state.sizeBytes()) + " and " + shifts
                         + (shards.leader[shard] == shift.from() ? ", including the leadership" : ""));
+        return true;
+    }
+
+    private @Nullable String refusalOf(Shift shift) {
+        if (shift.copiesData(shards)) {
+            long size = shards.state(shift.shard()).sizeBytes();
+            return planning.budgets.refusesMove(shards.leader[shift.shard()], shift.to(), size);
+        }
+        return planning.mayTransfer() ? null : "budget: the limit on transfers per minute is reached";
     }
 
     private void add(Operation operation, String reason) {

@@ -1,11 +1,14 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class SplitPointTest {
@@ -87,13 +90,60 @@ final class SplitPointTest {
     }
 
     @Test
+    void aPartIsTakenFromTheEndOrElseFromTheMiddle() {
+        List<SlotRange> all = List.of(new SlotRange(0, 3));
+        SlotLoads loads = SlotLoads.of(new int[] {0, 1, 2, 3}, new double[] {3, 1, 2, 4});
+        assertThat(SplitPoint.ofPart(all, loads, 0.6).childSlots()).containsExactly(new SlotRange(2, 3));
+        assertThat(SplitPoint.ofPart(all, loads, 0.2).childSlots()).containsExactly(new SlotRange(2, 2));
+        assertThat(SplitPoint.ofPart(all, loads, 0.05)).isNull();
+        assertThat(SplitPoint.ofPart(all, SlotLoads.UNKNOWN, 0.5)).isNull();
+    }
+
+    @Test
+    void aPartIsNearlyAsCloseToTheWantedLoadAsAnyRangeOfSlots() {
+        SplittableRandom random = new SplittableRandom(11);
+        for (int round = 0; round < 2000; round++) {
+            int[] slots = IntStream.range(0, 2 + random.nextInt(20)).toArray();
+            double[] loads = IntStream.of(slots)
+                    .mapToDouble(slot -> slot > 0 && random.nextInt(4) == 0 ? 0 : 1 / (0.02 + random.nextDouble()))
+                    .toArray();
+            SlotLoads known = SlotLoads.of(slots, loads);
+            double wanted = 0.02 + 0.83 * random.nextDouble();
+            double closest = 1;
+            for (int from = 0; from < slots.length; from++) {
+                for (int to = from + 1; to <= slots.length && to - from < slots.length; to++) {
+                    double part = Arrays.stream(loads, from, to).sum() / known.total();
+                    closest = Math.min(closest, Math.abs(part - wanted));
+                }
+            }
+
+            SplitPoint point = SplitPoint.ofPart(List.of(new SlotRange(0, slots.length - 1)), known, wanted);
+
+            if (point == null) {
+                assertThat(closest).isGreaterThan(wanted / 2);
+                continue;
+            }
+            assertThat(point.childSlots()).hasSize(1);
+            SlotRange child = point.childSlots().get(0);
+            assertThat(child.size()).isLessThan(slots.length);
+            assertThat(Arrays.stream(loads, child.first(), child.last() + 1).sum() / known.total())
+                    .isCloseTo(point.part(), within(1e-9));
+            if (known.of(known.hottest()) > known.total() / 2) {
+                assertThat(child).isEqualTo(new SlotRange(known.hottest(), known.hottest()));
+            } else {
+                assertThat(point.part()).isCloseTo(wanted, within(Math.max(closest, wanted / 10) + 1e-9));
+            }
+        }
+    }
+
+    @Test
     void aCutBetweenTwoBucketsIsPreferredToOneThatIsLittleMoreEven() {
         double[] loads = new double[2048];
-        java.util.Arrays.fill(loads, 1);
-        java.util.Arrays.fill(loads, 2000, 2048, 3); // The most even split point is slot 1072.
+        Arrays.fill(loads, 1);
+        Arrays.fill(loads, 2000, 2048, 3); // The most even split point is slot 1072.
         assertThat(split(loads).childSlots()).containsExactly(new SlotRange(1024, 2047));
         // The most even split point is in this range, far from any bucket boundary.
-        java.util.Arrays.fill(loads, 1100, 1200, 15);
+        Arrays.fill(loads, 1100, 1200, 15);
         assertThat(split(loads).childSlots().get(0).first()).isBetween(1100, 1199);
         assertThat(SplitPoint.SLOTS_OF_BUCKET).isEqualTo(StorageOptions.DEFAULTS.slotsPerBucket());
     }
