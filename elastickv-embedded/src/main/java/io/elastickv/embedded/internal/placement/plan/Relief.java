@@ -18,6 +18,7 @@ final class Relief {
     private final NodeTable nodes;
     private final ShardTable shards;
     private final boolean[] involved;
+    private long lastMillis = ShardStamps.NEVER;
     private long lastSplitMillis = ShardStamps.NEVER;
 
     Relief(List<CatalogView.Spreading> operations, long now, NodeTable nodes, ShardTable shards) {
@@ -25,6 +26,7 @@ final class Relief {
         this.shards = shards;
         this.involved = new boolean[nodes.size];
         for (CatalogView.Spreading spreading : operations) {
+            lastMillis = Math.max(lastMillis, spreading.endedMillis());
             if (spreading.operation() instanceof Operation.SplitShard) {
                 lastSplitMillis = Math.max(lastSplitMillis, spreading.endedMillis());
             }
@@ -32,6 +34,11 @@ final class Relief {
                 include(spreading.operation());
             }
         }
+    }
+
+    /** Returns the last time at which load was being spread anywhere, or {@link ShardStamps#NEVER}. */
+    long lastMillis() {
+        return lastMillis;
     }
 
     /** Returns the last time at which the planner split any shard, or {@link ShardStamps#NEVER}. */

@@ -21,6 +21,9 @@ final class ReplicaBalance {
      */
     private static final double BASE_BYTES = 64 << 20;
 
+    /** The time after load has been spread for which moves that involve saturated nodes wait. */
+    private static final long POSTPONED_MILLIS = 600_000;
+
     private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
@@ -171,12 +174,13 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether the move must wait because it would take CPU time from a saturated node. A move to a node with
-     * very few replicas and very little load, such as a new node, does not wait.
+     * Returns whether the move must wait because it would take CPU time from a saturated node soon after load has been
+     * spread. A move to a node with very few replicas and very little load, such as a new node, does not wait.
      */
     private boolean mustWait(int shard, int to) {
         Shortage shortage = planning.shortage;
         return planning.loaded
+                && !planning.hasPassed(planning.relief.lastMillis(), POSTPONED_MILLIS)
                 && (shortage.isSaturated(to) || shortage.isSaturated(shards.leader[shard]))
                 && (count[to] >= mean / 2 || nodes.load[to] >= planning.meanLoad / 2);
     }

@@ -160,7 +160,7 @@ final class SimulatedCluster {
         observe();
         elect();
         pending.forEach(running -> spreading.replace(running, now));
-        spreading.values().removeIf(ended -> now - ended > 120_000);
+        spreading.values().removeIf(ended -> now - ended > 600_000);
         for (Iterator<Pending> each = new ArrayList<>(pending).iterator(); each.hasNext(); ) {
             progress(each.next());
         }

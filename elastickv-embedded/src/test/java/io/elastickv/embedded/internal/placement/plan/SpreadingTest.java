@@ -122,6 +122,21 @@ final class SpreadingTest {
         }
     }
 
+    /** No load can be spread on such a machine, so nothing is gained by postponing the moves. */
+    @Test
+    void aNodeThatJoinsASaturatedSharedMachineGetsItsReplicas() {
+        SimulatedCluster cluster = cluster(1, 3, MIB);
+        heat(cluster, 0, SLOTS_PER_SHARD, 0);
+        cluster.addNode("n103", "");
+        cluster.nodes.keySet().forEach(node -> cluster.otherwiseUsed.put(node, 1.0));
+
+        cluster.steps(60);
+
+        assertThat(cluster.shards.values())
+                .filteredOn(shard -> shard.replicaOn("n103") != null)
+                .hasSizeGreaterThanOrEqualTo(4);
+    }
+
     @ParameterizedTest
     @ValueSource(doubles = {0, 0.2})
     void aHotSpotThatKeepsMovingLeavesABoundedNumberOfShards(double background) {
