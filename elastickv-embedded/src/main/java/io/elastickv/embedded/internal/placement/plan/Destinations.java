@@ -107,9 +107,12 @@ final class Destinations {
         return found;
     }
 
-    /** Returns whether the shard's load is going away, as it does after a hot spot has moved to other slots. */
+    /**
+     * Returns whether the shard's load is going away, as it does after a hot spot has moved to other slots. If the load
+     * of the whole cluster has fallen, only a shard whose load has fallen much further counts.
+     */
     boolean isFading(int shard) {
-        return shards.steadiness[shard] > FADING;
+        return shards.steadiness[shard] > FADING * Math.max(1, steadyMean / planning.meanLoad);
     }
 
     private boolean mayBeCopied(int shard) {

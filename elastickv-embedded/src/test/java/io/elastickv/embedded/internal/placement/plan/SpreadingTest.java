@@ -122,6 +122,21 @@ final class SpreadingTest {
         }
     }
 
+    /** The long-term averages are then far above the current load of every shard, although no hot spot has moved. */
+    @Test
+    void aNodeThatJoinsAfterTheThroughputHasFallenLeadsAtOnce() {
+        SimulatedCluster cluster = cluster(1, 3, MIB);
+        Arrays.fill(cluster.slotOps, 6 * OPS / SLOTS);
+        cluster.steps(60);
+        Arrays.fill(cluster.slotOps, 1.5 * OPS / SLOTS);
+        cluster.steps(15);
+        cluster.addNode("n103", "");
+
+        cluster.steps(3);
+
+        assertThat(cluster.shards.values()).anyMatch(shard -> "n103".equals(shard.leader()));
+    }
+
     /** No load can be spread on such a machine, so nothing is gained by postponing the moves. */
     @Test
     void aNodeThatJoinsASaturatedSharedMachineGetsItsReplicas() {
