@@ -26,11 +26,13 @@ import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 
 /**
- * Reads the user entries of a backup file. The entries that the store keeps for its own use are never returned. Among
- * those, the records of transactions are read to find out which transactions had committed.
+ * Reads the application's entries from a backup file. The file also contains system entries, which the store keeps for
+ * internal use. This class never returns a system entry, but reads the system entries of transactions to find out which
+ * transactions had committed.
  *
- * <p>The backup may have been taken after a transaction committed but before its writes were applied to all slots. To
- * return the whole transaction, this class applies the writes that the transaction had prepared to the file's entries.
+ * <p>A backup may catch a transaction halfway: the transaction has committed, but only some of its writes have been
+ * applied. The file then contains the remaining writes as prepared writes. This class applies the prepared writes to
+ * the entries that it returns, so that the caller sees the whole transaction.
  */
 final class BackupContents {
     /** Receives the entries. The visitor takes ownership of the arrays. */
@@ -44,7 +46,10 @@ final class BackupContents {
     private final EntryCount count = new EntryCount();
     private final Map<Bytes, PendingWrites> unfinished = new HashMap<>();
 
-    /** The keys whose expiry an uncommitted transaction would change. The file contains them even if they expired. */
+    /**
+     * The keys whose expiry time an uncommitted transaction was about to change. The backup file contains these keys
+     * even if they had already expired, in case the transaction had committed.
+     */
     private final Set<Bytes> notExtended = new HashSet<>();
 
     private long latestMillis;
@@ -93,9 +98,12 @@ final class BackupContents {
     }
 
     /**
-     * Returns the key prefixes that an export must include so that the keys with {@code prefix} can be read correctly.
-     * Besides {@code prefix} itself, these are the prefixes under which transactions store their prepared writes and
-     * their commits. Those records are needed to finish a transaction that was committed but only partly applied.
+     * Returns the key prefixes that an export must include to read the keys with {@code prefix} correctly. The list
+     * contains {@code prefix}, the prefix of the transactions' prepared writes, and the prefix of the transactions'
+     * commit records.
+     *
+     * <p>The prepared writes and commit records are needed to finish a transaction that was committed but only partly
+     * applied.
      */
     static List<byte[]> prefixesFor(byte[] prefix) {
         return List.of(

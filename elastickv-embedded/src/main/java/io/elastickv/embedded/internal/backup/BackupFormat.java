@@ -30,8 +30,8 @@ final class BackupFormat {
     static final int ENTRY_HEADER_BYTES = 16;
 
     /**
-     * The target size of a block. A block ends with the entry that brings it to this size. Each block has its own
-     * checksum, so a damaged byte can be found with one small read.
+     * The target size of a block of entries. The writer adds entries to a block until the block has reached at least
+     * this size. Each block has its own checksum, so one small read is enough to detect a damaged byte.
      */
     static final int BLOCK_TARGET_BYTES = 256 << 10;
 

@@ -22,19 +22,23 @@ import org.jspecify.annotations.Nullable;
  * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- *   <li><i>prepare</i> checks that the replica is the leader and can reach a majority. The argument is the time at
- *       which the export started, in milliseconds since 1970, {@link Long#MAX_VALUE} if the export lets all others go
- *       first, or {@link #AWAIT_TURN}. The response has the same layout as for <i>freeze</i>. A node of cluster version
- *       2 sends 0 as the export and the argument, and ignores both.
+ *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response has the
+ *       same layout as the response to <i>freeze</i>. The request's argument is one of these values: the time at which
+ *       the export started, in milliseconds since 1970; {@link Long#MAX_VALUE}, if the export lets all other exports go
+ *       first; {@link #AWAIT_TURN}, if the export is waiting for its turn. In a <i>prepare</i> request, a node of
+ *       cluster version 2 sends 0 as the export ID and as the argument. Such a node also ignores both fields in the
+ *       <i>prepare</i> requests that it receives.
  *   <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.
- *   <li><i>release</i> resumes writes and keeps the captured state. The request is granted only if the replica stayed
- *       frozen and remained the leader. The response has the same layout as for <i>freeze</i>.
+ *   <li>A <i>release</i> request resumes the shard's writes, which a <i>freeze</i> request has paused. The captured
+ *       state is kept. The request is granted only if the writes stayed paused and the replica remained the leader. The
+ *       response has the same layout as the response to <i>freeze</i>.
  *   <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
  *       total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 |
  *       payload} for each block. The totals are final only if {@code complete} is 1.
- *   <li><i>end</i> discards the captured state, or ends the export's turn. The response is empty.
+ *   <li>An <i>end</i> request discards the state that was captured for the export. If the request names a turn in the
+ *       queue of exports instead, the request ends that turn. The response is empty.
  * </ul>
  */
 final class BackupProtocol {
@@ -45,7 +49,10 @@ final class BackupProtocol {
      */
     static final long NO_BLOCK = -1;
 
-    /** A special argument for a prepare request, which makes the request wait for its turn in the {@link CutQueue}. */
+    /**
+     * A special argument for a prepare request. The request then waits in the {@link CutQueue}, which lets only one
+     * export at a time pause the cluster's writes.
+     */
     static final long AWAIT_TURN = -1;
 
     private static final int VERSION = 2;
@@ -70,9 +77,11 @@ final class BackupProtocol {
 
     /**
      * The log position at which a shard has paused its writes for an export, and the slots that the shard owns at that
-     * position. The responses to <i>prepare</i>, <i>freeze</i> and <i>release</i> requests all use this record. Only
-     * the response to <i>freeze</i>, which pauses the writes, sets all fields. The other two set only {@code term}, the
-     * Raft term of the shard's leader.
+     * position.
+     *
+     * <p>Three responses use this record. The response to <i>freeze</i>, the request that pauses the writes, sets all
+     * fields. The responses to <i>prepare</i> and <i>release</i> set only {@code term}, the Raft term of the shard's
+     * leader.
      */
     record Standing(long term, long index, long logTimeMillis, List<SlotRange> slots) {
 

@@ -43,8 +43,8 @@ public final class BackupService implements Backups, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
 
     /**
-     * The disk space that exports leave free. The space is enough for two log segments, so that the Raft log can still
-     * be written while the operator is notified that the disk is full.
+     * The disk space that exports must leave free. The space holds two segments of the Raft log. The node can therefore
+     * keep writing its log while the operator is notified that the disk is full.
      */
     private static final long RESERVE_BYTES = 128L << 20;
 
@@ -192,7 +192,10 @@ public final class BackupService implements Backups, AutoCloseable {
         }
     }
 
-    /** The size of a scan is not known in advance, but the snapshot of a map has to fit into the heap. */
+    /**
+     * Returns whether the disk has room for the temporary file of a scan. The size of the file is not known in advance.
+     * The heap size serves as an estimate, because the snapshot of a map has to fit into the heap.
+     */
     private boolean hasRoomForScan() {
         Path data = node.dataDirectory;
         return data != null

@@ -14,9 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the entries of a {@link StateCapture} to an export. A capture is the copy-on-write view of a shard from
- * which checkpoints are also written. Client sessions are left out because they are useless in the cluster that imports
- * the backup.
+ * Provides the entries of a {@link StateCapture} to an export. A {@code StateCapture} is a copy-on-write view of a
+ * shard, the same kind of view from which checkpoints are written. The shard's client sessions are not exported,
+ * because the cluster that imports the backup has no use for them.
  */
 public final class CheckpointedState implements CapturedState {
 
@@ -74,8 +74,8 @@ public final class CheckpointedState implements CapturedState {
     }
 
     /**
-     * Filters out the entries of slots that the shard does not own. A shard may still store entries of slots that it
-     * has handed to another shard, and the backup gets those entries from the new owner.
+     * Filters out the entries of slots that the shard does not own. After handing slots to another shard, a shard may
+     * still store the entries of those slots. The backup gets these entries from the new owner instead.
      */
     private EntrySink onlyOwned(EntrySink sink) {
         return (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {

@@ -6,27 +6,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the exports of a cluster take their cuts one after another, in the order of their arrival. A cut pauses the
- * writes of all shards, and a shard can be paused for only one export at a time. Every export therefore first asks the
- * leader of the shard that owns slot 0 for its turn, and that leader keeps this queue.
+ * Makes concurrent exports take their cuts one after another, in the order of arrival. A cut is a consistent snapshot
+ * across all shards. Taking a cut pauses the writes of every shard, and a shard can be paused for only one export at a
+ * time.
  *
- * <p>The queue only prevents collisions. A cut is consistent without it, so the queue may be lost in a leader change.
- * The queue is used only on the shard's event loop.
+ * <p>The leader of the shard that owns slot 0 keeps this queue. Before an export pauses any shard, the export asks that
+ * leader for its turn.
+ *
+ * <p>The queue only keeps concurrent exports from getting in each other's way. The snapshots of the exports are
+ * consistent even without the queue, so losing the queue in a leader change is harmless. The queue is used only on the
+ * shard's event loop.
  */
 final class CutQueue {
     /**
-     * The longest time for which a request waits. The request is then refused, and the export asks again without losing
-     * its place. The time is shorter than the timeout of the request.
+     * The longest time for which an export's request waits in the queue. This time is shorter than the request's
+     * timeout. When the time has passed, the queue refuses the request. The export then sends a new request and keeps
+     * its place in the queue.
      */
     static final long WAIT_NANOS = 1_000_000_000L;
 
     /**
-     * The time after which a silent export loses its turn or its place, because its node may have died. A turn consists
-     * of pausing the writes, which takes at most one second, and resuming them, which takes at most two seconds.
+     * How long an export may send no request before the queue assumes that the export's node has died. The export then
+     * loses its current turn, or its place in the queue.
+     *
+     * <p>A normal turn fits into this time. Pausing the shards' writes takes at most one second, and resuming the
+     * writes takes at most two seconds.
      */
     static final long SILENCE_NANOS = 3_000_000_000L;
 
-    /** The longest time that is left to the writers between two turns. */
+    /** The longest gap between the turns of two exports. During the gap, no export pauses the application's writes. */
     private static final long MAX_GAP_NANOS = 1_000_000_000L;
 
     private static final byte[] GRANTED = BackupProtocol.encode(BackupProtocol.Standing.of(0));
@@ -77,7 +85,8 @@ final class CutQueue {
         }
         if (current != null && current == export) {
             current = null;
-            // The writers get as much time as the cut has taken, so that a sequence of cuts cannot starve them.
+            // Delay the next export's turn by as long as this turn has paused the writes. Otherwise a series of exports
+            // could starve the application's writes.
             nextTurnNanos = nowNanos + Math.min(nowNanos - turnStartNanos, MAX_GAP_NANOS);
             timer.tickAt(this::advance, nextTurnNanos);
         }
@@ -93,7 +102,8 @@ final class CutQueue {
             ShardExport.Reply reply = entry.getValue().reply;
             long askedNanos = entry.getValue().askedNanos;
             if (reply == null) {
-                // The export may be waiting for a checkpoint to finish. Later exports overtake it in the meantime.
+                // This export has no request waiting, perhaps because it is waiting for a checkpoint to finish. Exports
+                // that arrived later may take their turns in the meantime.
                 if (nowNanos - askedNanos >= WAIT_NANOS + SILENCE_NANOS) {
                     all.remove();
                 }

@@ -28,25 +28,37 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes a cut, which is a consistent snapshot across all shards. Not thread-safe.
  *
- * <p>Every shard leader is asked to freeze. A frozen leader has applied every write that it has acknowledged, and holds
- * a snapshot of the resulting state. It acknowledges no further write until it is released. The leaders are released
- * only after the last leader has reported that it is frozen, so there is an instant at which all are frozen. The
- * snapshots together show the cluster at that instant. If they contain a write, they also contain every write that was
- * acknowledged before that write started.
+ * <p>A snapshot across all shards is taken in three steps:
  *
- * <p>When a shard's leader is asked to resume writes, it checks for two events that would make the snapshot
- * inconsistent. First, its pause may have timed out, so that it has already resumed writes. Second, another leader may
- * have been elected without its knowledge. To rule that out, the leader confirms its leadership with a ReadIndex round,
- * as for a linearizable read. This round starts after all shards have paused their writes.
+ * <ul>
+ *   <li>This class asks every shard's leader to freeze, which means to pause its writes.
+ *   <li>Each leader applies every write that it has acknowledged, takes a snapshot of the resulting state, and
+ *       acknowledges no further write.
+ *   <li>After the last leader has reported that it is frozen, this class tells all leaders to resume writes.
+ * </ul>
  *
- * <p>A concurrent split or merge cannot make the snapshot inconsistent, because the snapshot is accepted only if each
- * slot is owned by exactly one of the frozen shards.
+ * <p>No shard resumes writes until all shards have paused, so there is an instant at which all shards are paused.
+ * Together, the shards' snapshots show the cluster at that instant. For example, suppose that write A was acknowledged
+ * before write B started. If the snapshots contain B, they also contain A.
  *
- * <p>No leader is asked to freeze (pause its writes) until every shard's leader has shown that it can reach a majority.
- * Otherwise, one shard without a majority would make every attempt to take the snapshot fail, and each attempt would
- * needlessly pause the writes of the other shards.
+ * <p>When a shard's leader is told to resume writes, the leader checks for two events that would make the snapshot
+ * inconsistent:
  *
- * <p>Concurrent exports take their cuts one after another, in the order that a {@link CutQueue} determines.
+ * <ul>
+ *   <li>The pause has timed out, so the leader has already resumed writes.
+ *   <li>Another leader has been elected without this leader's knowledge. To rule out such an election, the leader
+ *       confirms its leadership with a ReadIndex round, as for a linearizable read. The round starts after all shards
+ *       have paused their writes.
+ * </ul>
+ *
+ * <p>A concurrent split or merge cannot make the snapshot inconsistent. Each shard reports the slots that it owns while
+ * its writes are paused. The snapshot is accepted only if every slot is owned by exactly one shard.
+ *
+ * <p>Before any shard pauses its writes, every shard's leader must show that it can reach a majority. A single shard
+ * without a majority makes the whole snapshot fail. Without this check, each failing attempt would needlessly pause the
+ * writes of the healthy shards.
+ *
+ * <p>Concurrent exports take their snapshots one after another. A {@link CutQueue} determines the order.
  */
 final class CutTaker {
 
@@ -88,17 +100,26 @@ final class CutTaker {
     private final long startMillis;
     private String problem = "";
 
-    /** The replicas that the current attempt has asked to prepare, and that may be reserved or frozen for it. */
+    /**
+     * The replicas to which the current attempt has sent a prepare request. Each of these replicas may be reserved for
+     * the attempt, or may have paused its writes for the attempt.
+     */
     private final Set<Replica> prepared = new LinkedHashSet<>();
 
-    /** The time by which every shard must have a leader. The deadline moves while the export waits for others. */
+    /**
+     * The time by which every shard must have a leader. This deadline is postponed while the export waits for
+     * checkpoints or other exports.
+     */
     private long leadersNanos;
 
     private long leaderWaitNanos;
 
     /**
-     * The time from which this export lets all others go first, because only a quarter of its time is left. Otherwise,
-     * when more exports wait than can be served, each would start just before its timeout, and none would finish.
+     * The time at which only a quarter of this export's timeout is left. From then on, this export lets all other
+     * exports go first.
+     *
+     * <p>The rule matters when more exports are waiting than the cluster can serve. If the oldest export always went
+     * first, every export would start just before its timeout, and no export would finish.
      */
     private long lateNanos;
 
@@ -158,9 +179,11 @@ final class CutTaker {
     }
 
     /**
-     * Returns whether the last attempt failed only because a shard was in use for another export or a checkpoint. That
-     * can happen after the queue was lost in a leader change, and with nodes of cluster version 2, which do not use the
-     * queue. The protocol has no codes for refusals, so this method recognizes the texts of all versions.
+     * Returns whether the last attempt failed only because another export or a checkpoint was using a shard. A refusal
+     * has no error code, so this method recognizes the refusal texts of all releases.
+     *
+     * <p>The {@link CutQueue} normally prevents such collisions. They still happen if a leader change has discarded the
+     * queue, or if nodes run cluster version 2, which does not use the queue.
      */
     private boolean hasCollided() {
         return problem.contains("is frozen already") || problem.contains("state cannot be");
@@ -173,12 +196,16 @@ final class CutTaker {
         try {
             return attemptInTurn(export, freezeMillis, deadlineNanos);
         } finally {
-            // Reservations that are left behind would keep other exports and the checkpoints waiting.
+            // Release the shards that this attempt has reserved. A shard that stays reserved would keep other exports
+            // and checkpoints waiting.
             endPrepared(export);
         }
     }
 
-    /** Ends the export on the replicas in {@link #prepared}, which resumes their writes and frees their views. */
+    /**
+     * Ends the export on the replicas in {@link #prepared}. Each of these replicas resumes writes and frees the
+     * copy-on-write view that it opened for the export.
+     */
     private void endPrepared(long export) {
         prepared.forEach(replica -> calls.end(replica.node, export, replica.shard));
         prepared.clear();
@@ -186,7 +213,8 @@ final class CutTaker {
 
     private @Nullable Cut attemptInTurn(long export, long freezeMillis, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
-        // The turn has an ID of its own, because it must be ended before the export is.
+        // The export's turn in the queue needs an ID that differs from the export's ID. An end request for the turn
+        // must not end the export, which continues after the turn.
         long turn = ~export;
         while (true) {
             Map<ShardRoute, String> leaders = awaitLeaders(export, deadlineNanos);
@@ -275,7 +303,8 @@ final class CutTaker {
                 return leaders;
             }
             if (wasOnlyBusy && nanoTime.getAsLong() - deadlineNanos >= 0) {
-                // The deadline may have cut off the last requests, so the previous round names the real cause.
+                // The last requests may have failed merely because the deadline cut them short. Report the problem from
+                // the previous iteration of this loop, which is the real cause.
                 throw new ExportFailedException(problem);
             }
             wasOnlyBusy = onlyBusy;
@@ -316,9 +345,11 @@ final class CutTaker {
     }
 
     /**
-     * Returns whether each slot is owned by exactly one of the frozen shards. The check is needed because this node's
-     * list of shards may be outdated: a shard may since have split, gained slots or lost slots. The result stays valid
-     * while the shards are frozen, because a frozen shard's slots cannot change.
+     * Returns whether each slot is owned by exactly one of the shards that have paused their writes. The result stays
+     * valid during the pause, because a paused shard's slots cannot change.
+     *
+     * <p>The check is needed because this node's list of shards may be outdated. A listed shard may have split, gained
+     * slots or lost slots in the meantime.
      */
     private boolean coversEverySlotOnce(Map<ShardRoute, Standing> frozen) {
         int[] owners = new int[KeySlot.COUNT];

@@ -6,9 +6,9 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * A block of key-value entries in a backup. The shard's leader builds the block, and the block is stored in the backup
- * file unchanged. Its checksum is verified when the block is fetched from the leader, and again when it is read from
- * the backup file.
+ * A block of key-value entries in a backup. The shard's leader builds the block, and the backup file stores the block
+ * unchanged. The block's checksum is verified twice: when the block arrives from the leader, and when the block is read
+ * from the backup file.
  *
  * @param entries the number of entries
  * @param crc the checksum of the payload

@@ -25,8 +25,9 @@ final class EntryCount {
     }
 
     /**
-     * Returns whether an import restores exactly the counted entries. An unfinished transaction may add or delete keys,
-     * in which case only {@link BackupContents#info} knows the exact number.
+     * Returns whether the count equals the number of entries that an import restores. The two numbers can differ if the
+     * backup contains an unfinished transaction, which may add or delete keys. Only {@link BackupContents#info} knows
+     * the exact number in that case.
      */
     boolean isExact() {
         return !hasIntents;

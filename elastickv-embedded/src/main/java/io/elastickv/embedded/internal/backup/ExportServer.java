@@ -40,8 +40,8 @@ final class ExportServer {
     private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
     /**
-     * The longest time for which a shard pauses its writes for an export, even if the exporting node dies. The time is
-     * shorter than the timeout of one write attempt, so that the pause makes no write fail.
+     * The longest time for which a shard pauses its writes for an export. The limit applies even if the exporting node
+     * dies. The limit is shorter than the timeout of one write attempt, so the pause does not cause writes to fail.
      */
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
@@ -198,8 +198,8 @@ final class ExportServer {
 
     private void end(ByteBuffer payload, Responder responder) {
         Request request = BackupProtocol.request(payload);
-        // Even a failed export is removed only by this end request, so that earlier requests for the export can be
-        // answered with the reason for the failure.
+        // A failed export stays registered until this end request arrives. Until then, other requests for the export
+        // can be answered with the reason for the failure.
         ShardExport export = exports.remove(new Id(request.export(), request.shard()));
         if (export != null) {
             export.end("the export was ended by the node that started it");
@@ -280,11 +280,12 @@ final class ExportServer {
     }
 
     /**
-     * Returns whether an export holds a copy-on-write view of the shard or has reserved the shard. In that case no
-     * checkpoint should start, because a checkpoint needs such a view too, and a shard supports only one at a time.
+     * Returns whether an export has reserved the shard or holds a copy-on-write view of the shard. If so, no checkpoint
+     * should start. A checkpoint also needs a copy-on-write view, and a shard supports only one view at a time.
      *
-     * <p>Reservations are necessary because an export needs views of all shards at once. Without them, an export could
-     * never start on a node that is always writing a checkpoint of some shard.
+     * <p>An export reserves a shard in advance, because the export needs copy-on-write views of all shards at the same
+     * time. A busy node may always be using the view of some shard for a checkpoint. Without reservations, an export
+     * could never start on such a node.
      */
     boolean isReserved(int shard) {
         ViewReservations reservations = reservationsByShard.get(shard);

@@ -42,13 +42,14 @@ final class Exporter {
     private static final long CALL_NANOS = 5_000_000_000L;
 
     /**
-     * The shortest time for which the exporter retries an unresponsive node before it abandons the current attempt to
-     * export. The value is twice the time after which the transport considers a silent node unreachable.
+     * The shortest time for which the exporter retries an unresponsive node before abandoning the export attempt. This
+     * time is twice as long as the transport needs to declare a silent node unreachable.
      *
-     * <p>Abandoning an export attempt wastes the work done so far. The longer an attempt has run, the longer the
-     * exporter therefore retries an unresponsive node. It retries for as long as the attempt had been transferring data
-     * when the node last responded, but for at least {@code LEAST_SILENCE_NANOS} and at most
-     * {@link #MOST_SILENCE_NANOS}.
+     * <p>The longer an export attempt has run, the more work is lost by abandoning the attempt, so the longer the
+     * exporter retries an unresponsive node.
+     *
+     * <p>The retry time equals the time that the attempt had spent transferring data when the node last responded.
+     * However, the retry time is at least {@code LEAST_SILENCE_NANOS} and at most {@link #MOST_SILENCE_NANOS}.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 
@@ -99,7 +100,8 @@ final class Exporter {
                         .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
                     BackupInfo written = fetch(cut, target, clusterId, deadlineNanos);
-                    // An export of a prefix is a temporary file for a scan, so its count is not worth another reading.
+                    // An exact count of the entries may require reading the file again. Skip that work if only the keys
+                    // with a prefix were exported, because such a file is just a temporary file for a scan.
                     return count.isExact() || prefix.length() > 0
                             ? count.applyTo(written)
                             : new BackupContents(files, target).info();

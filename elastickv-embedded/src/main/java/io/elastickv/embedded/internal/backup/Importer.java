@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies a backup and then writes its entries as ordinary batches, many in parallel. Each batch is retried until it
- * is acknowledged, which is safe because writing an entry twice is harmless. Not thread-safe.
+ * Verifies a backup and then writes the backup's entries to the store. The entries are written as ordinary batches,
+ * many in parallel. Each batch is retried until the store acknowledges the batch. Retrying is safe, because writing an
+ * entry twice is harmless. Not thread-safe.
  */
 final class Importer {
 

@@ -15,9 +15,11 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A copy of the entries that one shard stores for a small map. An export of a small map is written from such copies
- * instead of from a copy-on-write view of each whole shard. The time to make the copy depends only on the size of the
- * map. Unlike the view, the copy does not have to wait until the shard has finished writing a checkpoint.
+ * A copy of the entries that one shard stores for a small map. An export of a small map uses such copies instead of a
+ * copy-on-write view of each whole shard.
+ *
+ * <p>Copying a small map has two advantages. The time depends only on the size of the map. And unlike a copy-on-write
+ * view, the copy need not wait until the shard has finished writing a checkpoint.
  */
 public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
         implements CapturedState {

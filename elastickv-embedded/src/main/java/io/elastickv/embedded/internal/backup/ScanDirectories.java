@@ -11,9 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and deletes the temporary directory of each consistent scan. The node's data directory is preferred, because
- * the system's temporary directory is often read-only or small in a container. If the data directory has little free
- * space, which the Raft log needs, the system's temporary directory is tried first.
+ * Creates and deletes the temporary directory of each consistent scan.
+ *
+ * <p>A scan's directory is normally created in the node's data directory, because a container's temporary directory is
+ * often read-only or small. However, the Raft log needs the space in the data directory. If little space is free there,
+ * the system's temporary directory is tried first.
  */
 final class ScanDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(ScanDirectories.class);
@@ -26,7 +28,8 @@ final class ScanDirectories {
     /**
      * Creates an instance, and deletes the directories that a crash has left in the data directory.
      *
-     * @param inDataDirectory the parent of the directories within the data directory, or null if the node has none
+     * @param inDataDirectory the subdirectory of the node's data directory in which the scans' directories are created,
+     *     or null if the node has no data directory
      * @param system the system's temporary directory
      */
     ScanDirectories(@Nullable Path inDataDirectory, Path system) {

@@ -24,10 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exports one shard for a backup, and runs on the shard's leader. The leader pauses the shard's writes, takes a
- * snapshot of the state and resumes writes. It then writes the snapshot block by block to a temporary file, called the
- * spool. The node that writes the backup fetches the blocks from the spool. Any failure ends this export and frees its
- * resources, and the node that writes the backup then starts again.
+ * Exports one shard for a backup. This class runs on the shard's leader and takes these steps:
+ *
+ * <ul>
+ *   <li>The leader pauses the shard's writes, takes a snapshot of the state, and resumes writes.
+ *   <li>The leader writes the snapshot block by block to a temporary file, called the spool.
+ *   <li>The node that writes the backup fetches the blocks from the spool.
+ * </ul>
+ *
+ * <p>Any failure ends the shard's export and frees the export's resources. The node that writes the backup then starts
+ * again.
  *
  * <p>Operations on the shard's replica run on the replica's event loop. Operations on the temporary file run one at a
  * time on a separate thread, the writer thread.
@@ -150,9 +156,11 @@ final class ShardExport {
     }
 
     /**
-     * Resumes the shard's writes. Must be called on the event loop. Reports success to {@code reply} only if the writes
-     * stayed paused until this call and this replica remained the leader. Another leader may have been elected without
-     * this replica's knowledge, so the replica confirms its leadership with a new ReadIndex round before it replies.
+     * Resumes the shard's writes. Reports success to {@code reply} only if the writes stayed paused until this call and
+     * this replica remained the leader. Must be called on the event loop.
+     *
+     * <p>Another leader may have been elected without this replica's knowledge. Before replying, the replica therefore
+     * confirms its leadership with a new ReadIndex round.
      */
     void release(Reply reply) {
         if (!isFrozen || !group.thaw(token)) {
@@ -300,8 +308,9 @@ final class ShardExport {
                 isFrozen = false;
                 group.thaw(token);
             }
-            // The cleanup is submitted from the event loop so that it runs after the tasks that are already queued
-            // there. Such a task may still take a snapshot, which must be freed too.
+            // Submit the cleanup by way of the event loop, so that the cleanup runs after the tasks that are already
+            // queued on the loop. One of the queued tasks may still take a snapshot, and the cleanup must free that
+            // snapshot too.
             try {
                 context.writer.execute(this::free);
             } catch (RuntimeException e) {

@@ -9,9 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A temporary file on the leader's disk that stores a shard's exported blocks until the exporting node fetches them.
- * The replica can release its copy-on-write view as soon as this file is written, however slow the exporting node is.
- * The file is never synced because it is useless after a restart. Not thread-safe.
+ * A temporary file on the leader's disk that stores a shard's exported blocks until the exporting node fetches the
+ * blocks. Not thread-safe.
+ *
+ * <p>With this file, a slow exporting node does not hold up the replica. As soon as the file is written, the replica
+ * can release its copy-on-write view of the shard. The file is never synced, because the file is useless after a
+ * restart.
  */
 final class Spool implements AutoCloseable {
 

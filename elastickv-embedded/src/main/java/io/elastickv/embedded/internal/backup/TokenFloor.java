@@ -20,8 +20,8 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);
 
     /**
-     * Tells every shard that a backup taken at the time {@code millis} is being restored, so that the shard issues
-     * larger fencing tokens than those from before the backup. Blocks until every shard has written the
+     * Tells every shard that a backup from the time {@code millis} is being restored. From then on, each shard issues
+     * fencing tokens that are larger than the tokens issued before the backup. Blocks until every shard has written the
      * {@link RestoreMarker}.
      */
     void raise(long millis, long deadlineNanos) {
@@ -47,9 +47,13 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
     }
 
     /**
-     * Returns whether all members are known to run a release that supports locks. The result is false while any member
-     * runs the first release (commit 4d3ea7a), which has no locks. It is also false for a moment after a new cluster
-     * has formed, until the cluster has determined which features all its members support (the cluster version).
+     * Returns whether all members are known to run a release that supports locks. The result is false in two cases:
+     *
+     * <ul>
+     *   <li>A member runs the first release (commit 4d3ea7a), which has no locks.
+     *   <li>The cluster has only just formed, and has not yet determined which features all members support (the
+     *       cluster version).
+     * </ul>
      */
     private boolean hasLocks() {
         return version.isAtLeast(ClusterVersion.SECOND);

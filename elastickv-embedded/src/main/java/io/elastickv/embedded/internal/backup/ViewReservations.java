@@ -5,12 +5,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Decides who may open the next copy-on-write view of one shard, which supports only one view at a time. Checkpoints
- * and all exports, except those of small maps, need such a view.
+ * Decides who may open the next copy-on-write view of one shard. A shard supports only one view at a time. Every
+ * checkpoint needs a view. An export needs a view too, unless the export covers only a small map.
  *
- * <p>An export needs the views of all shards at once. Every shard therefore prefers the export that started first,
- * which makes all shards choose the same export. The start times come from the clocks of the exporting nodes. A wrong
- * clock affects only the order. Thread-safe.
+ * <p>An export needs copy-on-write views of all shards at the same time, so all shards must choose the same export.
+ * Every shard therefore prefers the export that started first. The start times come from the clocks of the exporting
+ * nodes. A wrong clock only changes the order of the exports. Thread-safe.
  */
 final class ViewReservations {
     /**
@@ -20,9 +20,11 @@ final class ViewReservations {
     static final long RESERVED_NANOS = 2_000_000_000L;
 
     /**
-     * The time after an export's view during which the shard refuses the next export, so that a checkpoint can start.
-     * Without this gap, back-to-back exports (including consistent scans, which are implemented as exports) would
-     * prevent checkpoints, and the log would grow without bound.
+     * How long a shard refuses new exports after an export has closed its copy-on-write view. The gap lets a checkpoint
+     * start, which needs such a view too.
+     *
+     * <p>Without a gap between exports, back-to-back exports would prevent all checkpoints, and the log would grow
+     * without bound. Consistent scans count too, because they are implemented as exports.
      */
     static final long CHECKPOINT_GAP_NANOS = 250_000_000L;
 

@@ -1,8 +1,10 @@
 /**
- * Exports and imports backups of the whole cluster. An export takes a consistent snapshot across all shards (a cut),
- * for which the leaders briefly pause writes. It then transfers the data to the requesting node and writes the backup
- * file. An import reads the file and writes its entries to the cluster. This package depends on the shards and the
- * network, but not on how a node is assembled.
+ * Exports and imports backups of the whole cluster. This package depends on the shards and the network, but not on how
+ * a node is assembled.
+ *
+ * <p>An export first takes a consistent snapshot across all shards, called a cut. The leaders briefly pause writes for
+ * the snapshot. The export then transfers the data to the requesting node and writes the backup file. An import reads
+ * the file and writes the entries to the cluster.
  *
  * <p>Large because the exporter, the exporting leaders and the importer share one file format and one protocol.
  */

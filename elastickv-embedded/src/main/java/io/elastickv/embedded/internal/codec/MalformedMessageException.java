@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.codec;
 /**
  * Thrown when bytes are not a valid record of any version that this library can read.
  *
- * <p>If the bytes come from a shard's log, the replica must stop instead of skipping the entry. The log is checksummed,
- * so the entry is not corrupt but is exactly as it was proposed. Another version of the library may be able to apply
- * the entry, and skipping it here would make the replicas diverge.
+ * <p>If the malformed bytes come from a shard's log, the replica must stop instead of skipping the log entry. The log
+ * has checksums, so the entry was not corrupted on disk. A replica with another version of the library may be able to
+ * apply the entry. If this replica skipped the entry, the replicas would diverge.
  */
 public final class MalformedMessageException extends IllegalArgumentException {
 

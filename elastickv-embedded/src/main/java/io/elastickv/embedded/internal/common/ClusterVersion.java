@@ -3,9 +3,12 @@ package io.elastickv.embedded.internal.common;
 import java.util.List;
 
 /**
- * This node's view of the active cluster version, which determines the commands, records and messages that may be used.
- * During a rolling upgrade, the active version is the one that the oldest node supports. The catalog raises the version
- * once all nodes support a newer one, and never lowers it (ADR 0018). Thread-safe.
+ * This node's view of the active cluster version. The cluster version determines which commands, records and messages
+ * the nodes may use. Thread-safe.
+ *
+ * <p>During a rolling upgrade, the active version is the version that the oldest node supports. Once all nodes support
+ * a newer version, the catalog (the cluster's replicated metadata) raises the active version. The active version is
+ * never lowered (ADR 0018).
  */
 public final class ClusterVersion {
     /** The cluster version of the first release, commit 4d3ea7a. */

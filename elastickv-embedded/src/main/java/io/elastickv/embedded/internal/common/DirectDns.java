@@ -39,8 +39,14 @@ final class DirectDns {
     }
 
     /**
-     * Returns the addresses of a host. An empty list means that the caller must use the operating system's resolver,
-     * because the hosts file defines the name, DNS does not know the name, or the query failed.
+     * Returns the addresses of a host. An empty list tells the caller to use the operating system's resolver instead.
+     * The list is empty in three cases:
+     *
+     * <ul>
+     *   <li>The hosts file defines the name.
+     *   <li>DNS does not know the name.
+     *   <li>The query failed.
+     * </ul>
      */
     List<InetAddress> lookUp(String host) {
         try {

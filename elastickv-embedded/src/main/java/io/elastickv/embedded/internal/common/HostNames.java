@@ -7,18 +7,19 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Resolves host names without the JVM's DNS cache. The JVM caches an answer for 30 seconds, which is too long for a
- * node that has moved, and a library must not change that setting for the whole application.
+ * Resolves host names without the JVM's DNS cache. The JVM caches an answer for 30 seconds, which is too long when a
+ * node has moved to another address. The cache time is a setting of the whole application, so a library must not change
+ * the setting.
  *
- * <p>The JVM caches each capitalization of a name separately, whereas DNS ignores case. This class therefore bypasses
- * the cache by changing the capitalization of the name every second. A name with few letters has too few
- * capitalizations, so {@link DirectDns} resolves such a name instead.
+ * <p>DNS ignores case, but the JVM caches each capitalization of a name separately, such as "node" and "Node". This
+ * class bypasses the JVM's cache by using a different capitalization every second. A name with few letters has too few
+ * capitalizations for this technique, so {@link DirectDns} resolves short names instead.
  */
 public final class HostNames {
     /**
      * The number of letters in a host name whose case is varied to bypass the JVM's DNS cache. Six letters give 64
-     * capitalizations, each of which is used for one second. That is enough for a capitalization's 30-second cache
-     * entry to expire before it is used again, and few enough to keep the cache small.
+     * capitalizations. Each capitalization is used for one second, so its 30-second cache entry has expired before the
+     * capitalization is used again. More letters would only enlarge the cache.
      */
     private static final int VARIED_LETTERS = 6;
 
@@ -43,9 +44,9 @@ public final class HostNames {
     }
 
     /**
-     * Returns whether the name has too few letters to bypass the JVM's DNS cache by changing its capitalization every
-     * second. The capitalizations of such a name would repeat within the 30 seconds for which the JVM caches an answer.
-     * Returns false for IP addresses, which need no lookup.
+     * Returns whether a host name is too short for this class to bypass the JVM's DNS cache. The bypass uses a
+     * different capitalization of the name every second. With too few letters, a capitalization repeats within the 30
+     * seconds for which the JVM caches an answer. Returns false for IP addresses, which need no lookup.
      */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();
@@ -53,8 +54,8 @@ public final class HostNames {
     }
 
     /**
-     * Returns whether this class may query the name servers itself. It may not if the JVM is configured to use a hosts
-     * file instead of DNS, or if the runtime image lacks the JDK's DNS client.
+     * Returns whether this class may query the name servers directly. Returns false if the JVM is configured to use a
+     * hosts file instead of DNS. Also returns false if the runtime image lacks the JDK's DNS client.
      */
     private static boolean canQueryDirectly() {
         return System.getProperty("jdk.net.hosts.file") == null

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Defines the keys that a shard treats specially (ADR 0029). Map keys are ordinary keys that the shard also counts for
- * each map. System keys hold the state of watches, locks and transactions, and are hidden from applications.
+ * Defines the two kinds of keys that a shard treats specially (ADR 0029). Map keys hold the entries of distributed
+ * maps. They behave like ordinary keys, but the shard also counts how many keys each map has. System keys hold the
+ * state of watches, locks and transactions, and are hidden from applications.
  *
  * <p>A system key has the layout {@code prefix, kind, "{", slot tag, "}", name, CRC32C}. A key that has the prefix but
  * no valid checksum is an ordinary key, so applications can still use keys that start with the prefix.
@@ -95,9 +96,13 @@ public final class ReservedKeys {
     }
 
     /**
-     * Returns the length of the prefix under which a shard indexes the key, which is the key's {@link #mapPrefix} or
-     * {@link #systemPrefix}. Returns 0 if the key is not indexed. A key with neither prefix is not indexed. Nor are the
-     * keys that store past changes for watches, because they are written constantly but rarely searched.
+     * Returns the length of the prefix under which a shard indexes the key, or 0 if the key is not indexed. The prefix
+     * is the key's {@link #mapPrefix} or {@link #systemPrefix}. Two kinds of keys are not indexed:
+     *
+     * <ul>
+     *   <li>keys that have neither prefix;
+     *   <li>keys that store past changes for watches, because these keys are written constantly but rarely searched.
+     * </ul>
      */
     public static int groupLength(byte[] key) {
         if (startsWith(key, SYSTEM)) {

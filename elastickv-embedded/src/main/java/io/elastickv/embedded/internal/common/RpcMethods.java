@@ -64,8 +64,8 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Makes a shard reject any pending request to split or to give slots away, if that request expects the given epoch.
-     * The epoch is the version of the shard's slot assignment.
+     * Makes a shard reject the pending requests that expect a given epoch, which is a version number of the shard's
+     * slot assignment. The affected requests are splits and requests to give slots away.
      */
     public static final int FENCE_EPOCH = 18;
 

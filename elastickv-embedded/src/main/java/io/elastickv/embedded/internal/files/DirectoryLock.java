@@ -20,18 +20,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Grants exclusive write access to a directory. An operating system lock on the file {@value #FILE} keeps other
- * processes out. However, the operating system releases all of a process's locks on a file as soon as any code in the
- * process closes that file, even if the code only copied the file. This class therefore adds three safeguards:
+ * processes out.
+ *
+ * <p>An operating system lock on a file is easily lost. As soon as any code in a process closes the file, the operating
+ * system releases all locks of that process on the file. Even code that merely copies the file has this effect. This
+ * class therefore adds three safeguards:
  *
  * <ul>
- *   <li>This class never opens a lock file twice. It keeps a JVM-wide set of the locked directories and lock files, and
- *       recognizes them even when they are reached by another path.
+ *   <li>This class never opens a lock file twice. A JVM-wide set records the locked directories and lock files. The set
+ *       recognizes a directory or file even if a different path leads to it.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
- *   <li>Every new owner of the directory replaces a marker file (see {@link #mark}), so {@link #check} can detect that
- *       another process has taken over. Calling {@code check} before each write keeps this process from writing to the
- *       new owner's files. If {@code check} succeeds after a sync, the synced data was on disk before any takeover, so
- *       the next owner will read that data.
+ *   <li>Every new owner of the directory replaces a marker file (see {@link #mark}). {@link #check} examines the marker
+ *       file to detect a takeover by another process. Calling {@code check} before each write protects the new owner's
+ *       files. If {@code check} succeeds after a sync, the synced data reached the disk before any takeover, so the
+ *       next owner will read the data.
  * </ul>
  *
  * <p>Thread-safe.
@@ -42,16 +45,20 @@ public final class DirectoryLock implements AutoCloseable {
     public static final String FILE = "lock";
 
     /**
-     * The offset of the byte in the lock file that the directory's owner keeps locked. Some versions of this library
-     * lock the whole file instead of single bytes. Their lock overlaps this byte and {@link #GATE}, so a process that
-     * runs such a version still cannot lock a directory that has an owner.
+     * The offset of the byte in the lock file that the directory's owner keeps locked.
+     *
+     * <p>Some versions of this library lock the whole lock file instead of single bytes. A lock on the whole file
+     * overlaps the bytes {@code OWNED} and {@link #GATE}. Those versions therefore also fail to lock a directory that
+     * already has an owner.
      */
     private static final long OWNED = 0;
 
     /**
-     * The offset of the gate byte in the lock file. A process must lock the gate byte before it locks the ownership
-     * byte, {@link #OWNED}. While the directory's owner has the gate byte locked, it can thus unlock and relock the
-     * ownership byte without another process getting in between.
+     * The offset of the gate byte in the lock file. Every process must lock the gate byte before locking the ownership
+     * byte, {@link #OWNED}.
+     *
+     * <p>The gate byte lets the directory's owner renew its lock safely. The owner first locks the gate byte, and then
+     * unlocks and relocks the ownership byte. No other process can take the ownership byte in between.
      */
     private static final long GATE = 1;
 
@@ -61,8 +68,9 @@ public final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNERS = new HashSet<>();
 
     /**
-     * Open channels to lock files that a copy of this library in another class loader has locked. Closing such a
-     * channel would release that lock, so the channel stays open and is reused by the next attempt.
+     * Channels to lock files that this class failed to lock but must not close. A copy of this library in another class
+     * loader holds the lock on each of these files, and closing the channel would release that lock. The next attempt
+     * to lock the file reuses the open channel.
      */
     private static final Map<Object, FileChannel> PARKED = new HashMap<>();
 
@@ -152,9 +160,9 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Records that this process has just written {@code content} to {@code file}, the marker file that reveals a change
-     * of the directory's owner. A process replaces the marker file exactly once, after it has locked the directory. Any
-     * later change of the content thus means that another process has taken over the directory.
+     * Records that this process has just written {@code content} to the marker file {@code file}. The marker file
+     * reveals a change of the directory's owner. Each process replaces the marker file exactly once, after locking the
+     * directory. If the content changes later, another process must have taken over the directory.
      */
     public void mark(Path file, String content) throws IOException {
         BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
@@ -185,10 +193,12 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Like {@link #check}, but skips the check if the last one was at most a millisecond ago. This is safe before a
-     * write to a file. A process that takes over the directory first replaces the marker file, which {@code check}
-     * examines, and needs more than a millisecond before it modifies any other file. Before acknowledging a write as
-     * stored, always call {@link #check} instead of this method.
+     * Checks that this process still owns the directory, unless the last {@link #check} was at most a millisecond ago.
+     * Before acknowledging a write as stored, always call {@link #check} instead.
+     *
+     * <p>Skipping a check for a millisecond is safe before a write to a file. A process that takes over the directory
+     * first replaces the marker file, which {@code check} examines. That process then needs more than a millisecond
+     * before it modifies any other file.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();
@@ -267,9 +277,9 @@ public final class DirectoryLock implements AutoCloseable {
                 try {
                     channel.close();
                 } finally {
-                    // Remove the directory from the set of owned directories only after the channel is closed.
-                    // Otherwise another node in this process could lock the directory first, and closing this channel
-                    // would release that node's lock.
+                    // Close the channel first, and only then remove the directory from the set of owned directories. In
+                    // the opposite order, another node in this process could lock the directory in between. Closing
+                    // this channel would then release the other node's lock.
                     OWNERS.remove(directoryId);
                     OWNERS.remove(lockId);
                 }

@@ -104,15 +104,16 @@ final class SystemFiles implements NodeFiles {
         try {
             directories.force(directory);
         } catch (AccessDeniedException e) {
-            // Ignore the exception on Windows, which cannot open a directory as a file and needs no directory sync
+            // Ignore the exception on Windows. Windows cannot open a directory as a file, and needs no directory sync
             // because it journals directory entries. On a POSIX file system, the exception means that the directory's
             // permissions are wrong.
             if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
                 throw e;
             }
         } catch (IOException e) {
-            // Ignore EINVAL, which some network file systems return because their directories need no sync. Java
-            // exposes only the error's text, not its number. PostgreSQL ignores the error too (fsync_fname_ext).
+            // Ignore the error EINVAL, as PostgreSQL does in fsync_fname_ext. Some network file systems return EINVAL
+            // because their directories need no sync. The error is recognized by its text, because Java does not expose
+            // the error number.
             if (!"Invalid argument".equals(e.getMessage())) {
                 throw e;
             }

@@ -9,9 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for a free file descriptor instead of failing. The node shares its descriptors with the application, so a
- * shortage says nothing about the disk and usually ends by itself. An open that fails has changed nothing, which makes
- * it safe to repeat. Thread-safe.
+ * Makes file operations wait for a free file descriptor instead of failing. Thread-safe.
+ *
+ * <p>The node shares the process's file descriptors with the application. A shortage of descriptors therefore does not
+ * indicate a disk problem, and usually ends by itself. Retrying is safe, because a failed attempt to open a file
+ * changes nothing.
  */
 public final class WaitingFiles implements NodeFiles {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingFiles.class);

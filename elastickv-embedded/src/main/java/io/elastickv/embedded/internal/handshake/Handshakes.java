@@ -29,9 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens and accepts a node's connections. Both ends first send an {@link Announcement}. If both ends use TLS, the TLS
- * handshake follows. Each end then sends a string with its reason for rejecting the other end's certificate, or an
- * empty string if it accepts the certificate.
+ * Opens and accepts a node's connections. Every connection starts with these steps:
+ *
+ * <ul>
+ *   <li>Both ends send an {@link Announcement}, which describes the sender.
+ *   <li>If both ends use TLS, the TLS handshake follows.
+ *   <li>After a TLS handshake, each end sends a string with its verdict on the other end's certificate. An empty string
+ *       accepts the certificate, and any other string is the reason for a rejection.
+ * </ul>
  *
  * <p>A rejection closes only the connection, so an unauthenticated peer cannot stop a node. This class is thread-safe,
  * and its methods block.
@@ -90,8 +95,14 @@ public final class Handshakes implements AutoCloseable {
     }
 
     /**
-     * Tells a peer of the first release, which hangs up again, from a peer that was stopping, whose port is closed by
-     * now. The caller can then treat the stopped peer as gone at once.
+     * Connects a second time to find out why the peer closed the first connection without a reply. There are two
+     * possible causes:
+     *
+     * <ul>
+     *   <li>The peer runs the first release of Elastickv. The peer then closes the second connection too.
+     *   <li>The peer was stopping. Its port is closed by now, so the connection fails and the caller can treat the peer
+     *       as gone at once.
+     * </ul>
      *
      * @param conflict the reason why this node cannot talk to a node of the first release
      */

@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.memory;
 import io.elastickv.embedded.internal.command.LimitHistory;
 
 /**
- * The memory that a node grants to watch history, which is the recent changes that shards retain for watches (ADR
- * 0035). History gets at most a quarter of the node's capacity, and at most half of the memory that the other data
- * leaves free. The budget therefore shrinks before the node is full.
+ * The memory that a node grants to watch history. The watch history consists of the recent changes that shards retain
+ * for watches (ADR 0035).
+ *
+ * <p>Watch history gets at most a quarter of the node's capacity. It also gets at most half of the memory that the
+ * other data leaves free. The budget therefore shrinks before the node is full.
  *
  * @param capacityBytes how much data the node can store
  * @param freeBytes how much more data the node could store if there were no history; negative if the other data already
@@ -21,9 +23,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * The size limit of a shard's watch history is set to this fraction of the memory that the shard may use for that
-     * history. Changing the limit costs a log entry. The unused remainder lets the available memory shrink a little
-     * before the limit has to change.
+     * The fraction of a shard's memory allowance for watch history that is set as the history's size limit. The
+     * fraction is below 1 because each change of the limit costs a log entry. With this margin, the allowance can
+     * shrink a little before the limit has to change.
      */
     private static final double TARGET = 0.85;
 
@@ -36,8 +38,8 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
 
     /**
      * Returns the memory that one shard may use for watch history. Half of the node's budget is divided among the
-     * shards in proportion to their slots. The other half is divided evenly, because a shard with few slots is often a
-     * busy one.
+     * shards in proportion to the number of slots. The other half is divided evenly among the shards, because a shard
+     * with few slots is often a busy shard.
      *
      * @param slots the number of slots of the shard
      * @param allSlots the number of slots of all watched shards on the node
@@ -49,8 +51,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     }
 
     /**
-     * Returns the size limit that a node should set for a shard's watch history. The current limit is kept while it is
-     * between 70 % and 100 % of {@code shareBytes}, which is the memory that the shard may use for its history.
+     * Returns the size limit that a node should set for a shard's watch history. {@code shareBytes} is the memory that
+     * the shard may use for the history. If the current limit is between 70 % and 100 % of {@code shareBytes}, this
+     * method returns the current limit.
      *
      * @param currentBytes the node's current limit, or {@link LimitHistory#UNLIMITED}
      * @param builtInBytes the limit that applies if no node sets a smaller one

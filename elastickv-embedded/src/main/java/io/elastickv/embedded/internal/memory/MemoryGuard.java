@@ -16,9 +16,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether a node has room for more data.
  *
- * <p>With heap storage, the guard counts the stored bytes, because the garbage collector's figures include garbage.
- * With off-heap storage, the guard measures the memory of the process, because the operating system kills the process
- * based on that figure. Only one thread may call {@link #poll}.
+ * <p>What the guard measures depends on the storage. With heap storage, the guard counts the stored bytes; the garbage
+ * collector's figures are unsuitable because they include garbage. With off-heap storage, the guard measures the memory
+ * of the whole process, because the operating system kills a process that uses too much. Only one thread may call
+ * {@link #poll}.
  */
 public final class MemoryGuard {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryGuard.class);
@@ -32,12 +33,16 @@ public final class MemoryGuard {
     private static final double CRITICAL = 0.95;
 
     /**
-     * If the stored data is less than this fraction of the limit, something other than the store fills the process, and
-     * rejecting writes would not help.
+     * The fraction of the memory limit below which the stored data is negligible. If the process is nearly full
+     * although the store holds less than this fraction, something else is using the memory. Rejecting writes would then
+     * not help.
      */
     private static final double NEGLIGIBLE = 0.05;
 
-    /** A full node accepts writes again when its data falls below this fraction of the amount that filled it. */
+    /**
+     * Determines when a full node accepts writes again. The stored data must fall below this fraction of the amount
+     * that was stored when the node became full.
+     */
     private static final double RESUME_BELOW = 0.9;
 
     /** The limit for data on the heap. With off-heap storage, that data is only a set of counters for each map. */
@@ -52,9 +57,11 @@ public final class MemoryGuard {
     private final LongSupplier storedOnHeap;
 
     /**
-     * The amount of data that was stored when the process came near its memory limit. Deleting data frees space inside
-     * the process but may not shrink the process. The size of the process therefore cannot show that there is room
-     * again, so the guard compares the currently stored amount with this field instead.
+     * The amount of data that was stored when the process came near its memory limit.
+     *
+     * <p>To detect that a full node has room again, the guard compares the currently stored amount with this field. The
+     * size of the process is unsuitable for that purpose. Deleting data frees space inside the process, but the process
+     * may not shrink.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 
@@ -128,9 +135,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns the node's memory capacity, from which the caller calculates how much memory may hold past changes for
-     * watchers. The result is the node's memory limit, but at most the heap size. The heap size matters even with
-     * off-heap storage, because the index of the past changes is on the heap.
+     * Returns the node's memory capacity, which is the smaller of the node's memory limit and the heap size. The caller
+     * derives from the capacity how much memory the watch history (the recent changes kept for watches) may use. The
+     * heap size matters even with off-heap storage, because the history's index is on the heap.
      */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, heapBytes);
@@ -139,7 +146,8 @@ public final class MemoryGuard {
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
         MemoryRoom room = room(0);
-        // A process that has reached its limit may not shrink, but it reuses the space of deleted entries.
+        // After the process has reached its memory limit, its size may stay the same even if entries are deleted. The
+        // space of the deleted entries is reused, so calculate the free space from the stored bytes instead.
         long inProcess =
                 ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
         return Math.min(inProcess, room.heap().freeBytes());
@@ -173,9 +181,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns how much more data the node can take. {@code historyBytes} is the size of the past changes that are kept
-     * for watchers and can be dropped. With heap storage, these bytes count as free. With off-heap storage they count
-     * as used, because dropping them may not shrink the process.
+     * Returns how much more data the node can take. {@code historyBytes} is the size of the droppable watch history,
+     * which consists of recent changes kept for watches. With heap storage, the history counts as free memory. With
+     * off-heap storage, the history counts as used memory, because dropping the history may not shrink the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
@@ -188,8 +196,8 @@ public final class MemoryGuard {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
         }
         long high = (long) (HIGH * limitBytes);
-        // Even if the application's own memory use has brought the process near its limit, the store may still hold a
-        // small amount of data.
+        // The store may always hold a small amount of data, even if the application's own memory use has brought the
+        // process near its limit.
         long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }

@@ -128,8 +128,8 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
             if (leader != null) {
                 Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
-                    // If the deadline cut this request short, keep the error text from an earlier request, which says
-                    // more than "did not answer".
+                    // If the deadline cut this request short, the request's error is only "did not answer". Keep the
+                    // error text of an earlier request, which is more informative.
                     if (!begun || System.nanoTime() - deadlineNanos < 0) {
                         problem = "node " + leader + " did not answer as the shard's leader";
                     }

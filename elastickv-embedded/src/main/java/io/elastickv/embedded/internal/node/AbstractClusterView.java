@@ -197,8 +197,9 @@ public abstract class AbstractClusterView implements ClusterView {
 
     @Override
     public ClusterListener.Registration subscribe(ClusterListener listener) {
-        // Wrap the listener in a new object for each subscription. If the same listener is subscribed twice, closing
-        // one subscription twice then cannot remove the other.
+        // Wrap the listener in a new object, so that each subscription has its own identity. The same listener may be
+        // subscribed twice. Without the wrapper, closing the first subscription twice would also remove the second
+        // subscription.
         ClusterListener subscription = event -> listener.onEvent(event);
         add(subscription);
         return () -> events.remove(subscription);

@@ -76,9 +76,9 @@ final class Bootstrap {
     /**
      * Opens the node after the cluster has formed, or when the node rejoins its cluster.
      *
-     * @param recovered the replicas of a directory that was already part of the cluster, or null if the node is new to
-     *     the cluster. If this method fails, it closes the replicas that have not started. The started replicas are
-     *     closed with the node.
+     * @param recovered the replicas that were recovered from the data directory, or null if the node is new to the
+     *     cluster. If this method fails, it closes the replicas that have not started yet. Replicas that have started
+     *     are closed when the node closes.
      * @param opened called after the replicas have started, at which point the node participates in the cluster
      * @throws RuntimeException if the node cannot participate; the message gives the reason
      */
@@ -149,8 +149,8 @@ final class Bootstrap {
         router.onChange(table -> membership.members().publishRoutes());
         membership.members().open(formed, router::route);
         List<Claim> claims = new ArrayList<>(CatalogFollower.claims(known, membership.members()));
-        // This node's saved copy of the catalog may not show the latest splits, although the replicas' logs contain
-        // them. So also tell the request router which slots each local replica owns according to its log.
+        // Tell the request router which slots each local replica owns according to the replica's log. The log may
+        // contain recent splits that are missing from this node's saved copy of the catalog (the cluster's metadata).
         created.forEach(host -> claims.addAll(ownClaims(host)));
         router.open(claims, loopOf);
         membership.members().publishRoutes();

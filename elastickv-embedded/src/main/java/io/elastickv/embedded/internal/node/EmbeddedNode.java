@@ -57,8 +57,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster node. It owns all of the node's components, and starts and stops them in order; see {@link Lifecycle}.
- * Thread-safe.
+ * A cluster node. This class owns all of the node's components, and starts and stops the components in order; see
+ * {@link Lifecycle}. Thread-safe.
  */
 public final class EmbeddedNode extends AbstractNode implements ChannelListener {
 
@@ -118,7 +118,8 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 config.calls().maxOperations(),
                 config.calls().maxOperationBytes());
         // When the router finds an outdated route, this node sends its status to its peers. The status contains the
-        // node's catalog revision, so peers with a newer catalog respond, and this node then fetches their changes.
+        // revision of this node's copy of the catalog (the cluster's metadata). A peer with a newer revision responds,
+        // and this node then fetches the missing changes from that peer.
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         this.events = new EventDispatcher(callbacks.executor());
@@ -340,8 +341,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     }
 
     /**
-     * Handles the discovery of another process that runs with a copy of this node's data directory. Stops this node if
-     * its address differs from the address that the cluster has recorded for it, because this node is then the copy.
+     * Handles the discovery of another running process with the same identity, which means that a data directory was
+     * copied. The original is the process at the address that the cluster has recorded for the node. If this node has a
+     * different address, this node is the copy and stops.
      */
     @Override
     public void duplicateNodeSeen(PeerAddress twin) {
@@ -402,10 +404,10 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // Close the connections to the cluster, so that the peers treat this failed node as down. If the node stays
-            // down for longer than replaceDeadNodesAfter, the peers rebuild its replicas elsewhere. A node that is not
-            // in a cluster yet keeps its connections, because it must report its failure to the other nodes that are
-            // forming the cluster.
+            // Close the connections to the cluster, so that the peers treat this failed node as down. After
+            // replaceDeadNodesAfter, the peers rebuild the node's replicas elsewhere. A node that is not in a cluster
+            // yet must keep its connections instead. The other nodes that are forming the cluster need to learn of the
+            // failure.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }

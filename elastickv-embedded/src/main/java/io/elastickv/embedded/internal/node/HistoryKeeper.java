@@ -25,10 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the watch history of this node's replicas, so that the history fits into the node's memory and does not exceed
- * the maximum age (ADR 0035). The watch history is the list of recent changes that a shard keeps for its watchers. The
- * history is replicated state, so this class does not delete anything directly. Instead, it sends commands to the
- * shards, whether the local replica is a leader or a follower. Runs on the node's control thread.
+ * Limits the watch history of this node's replicas by size and by age (ADR 0035). The watch history is the list of
+ * recent changes that a shard keeps for its watchers. The history must fit into the node's memory. Runs on the node's
+ * control thread.
+ *
+ * <p>The watch history is replicated state, so this class deletes nothing directly. Instead, this class sends commands
+ * to the shards. It does so both for shards that this node leads and for shards in which this node is a follower.
  */
 final class HistoryKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryKeeper.class);
@@ -126,9 +128,9 @@ final class HistoryKeeper {
             if (canLimit) {
                 limit(shard, slot, route.replicas(), budget.shareBytes(shard.limits.slots(), allSlots, shards.size()));
             } else if (isDue(shard, shard.usage.nextExpiryMillis())) {
-                // Before cluster version 3, the LimitHistory command is not available, but expired watch registrations
-                // must still be removed. A shard removes them after any write command, so send a write that changes no
-                // key: an eviction with an empty list.
+                // Expired watch registrations must be removed even before cluster version 3, which introduced the
+                // LimitHistory command. A shard removes expired registrations after every write command. So send a
+                // write that changes nothing: a command to evict an empty list of keys.
                 send(shard.host, slot, new Command.EvictExpired(List.of()), LimitHistory.UNLIMITED);
             }
         }

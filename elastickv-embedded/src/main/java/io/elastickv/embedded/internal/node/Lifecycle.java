@@ -12,9 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the state of a node and lets callers wait until the node is ready. Thread-safe.
  *
- * <p>A node begins in STARTING, in which its network is up and it waits for the cluster to form. It then moves to OPEN.
- * From either state, the node moves to FAILED after a disk error or if the cluster rejects it. A failed node answers
- * every request with the reason for the failure. Any state can move to CLOSED.
+ * <p>A node has one of four states:
+ *
+ * <ul>
+ *   <li>STARTING is the initial state. The network is up, and the node waits for the cluster to form.
+ *   <li>OPEN follows STARTING when the cluster has formed.
+ *   <li>FAILED follows STARTING or OPEN if a disk error occurs or the cluster rejects the node. A failed node answers
+ *       every request with the reason for the failure.
+ *   <li>CLOSED can follow any other state.
+ * </ul>
  */
 public final class Lifecycle {
 

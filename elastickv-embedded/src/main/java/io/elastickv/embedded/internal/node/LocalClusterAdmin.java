@@ -42,7 +42,8 @@ final class LocalClusterAdmin extends AbstractClusterAdmin {
     @Override
     protected void moveLeadership(ShardRoute route, String target, Duration timeout) {
         if (config.placement().driving().on()) {
-            // Make the target the preferred leader, so that the placement driver does not move the leadership back.
+            // Make the target the shard's preferred leader. Otherwise the placement driver, which balances the leaders
+            // across the nodes, could move the leadership back.
             placement.transfer(route.id(), target, timeout);
         } else {
             super.moveLeadership(route, target, timeout);

@@ -37,7 +37,11 @@ final class LocalStatistics implements NodeStatistics {
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean measuring = new AtomicBoolean();
 
-    /** The lags of the followers by shard. Only a shard's event loop can read them, so they are one period old. */
+    /**
+     * How many log entries each follower lags behind, by shard. Only a shard's event loop can read the lags, so each
+     * measurement asks the loop to store them here for the next measurement. The reported lags are therefore one
+     * measurement period old.
+     */
     private final Map<Integer, Map<String, Long>> followerLags = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -82,7 +86,8 @@ final class LocalStatistics implements NodeStatistics {
         RouteTable table = context.router().table();
         List<Replica> replicas = new ArrayList<>();
         context.shards().forEach((id, shard) -> {
-            // The table contains neither the catalog nor the shards that were merged into others.
+            // Report only the shards in the route table. This leaves out shards that were merged into other shards, and
+            // the catalog (the Raft group for the cluster's metadata).
             if (table != null && table.ofShard(id) != null) {
                 replicas.add(measure(id, shard));
             }

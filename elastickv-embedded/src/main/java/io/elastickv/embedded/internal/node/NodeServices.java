@@ -45,8 +45,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a node offers on top of its router: the key-value store, transactions, maps, watches, coordination,
- * functions and backups, together with their background tasks. All replication engines share this class (ADR 0048).
+ * The services that a node builds on top of its request router, together with their background tasks. The services are
+ * the key-value store, transactions, maps, watches, coordination, functions and backups. All replication engines share
+ * this class (ADR 0048).
  */
 public final class NodeServices {
     private static final long EXPORT_EXPIRY_MILLIS = 1_000;
@@ -159,7 +160,10 @@ public final class NodeServices {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 
-    /** Starts to report the node's memory, and to limit the part that the watch histories of its replicas use. */
+    /**
+     * Starts reporting the node's memory use. Also starts limiting the memory of the watch histories, which are the
+     * recent changes that the node's replicas keep for watches.
+     */
     public void limitHistories(MemoryGuard guard, LongSupplier wallMillis) {
         memory = guard;
         new HistoryKeeper(context, store, guard, wallMillis).begin();

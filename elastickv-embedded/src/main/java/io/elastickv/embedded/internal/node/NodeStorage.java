@@ -157,9 +157,11 @@ public final class NodeStorage implements AutoCloseable {
     }
 
     /**
-     * Recovers the replicas from a data directory that this node has already used in the cluster. To save time, the
-     * recovery runs on another thread while this thread runs {@code meanwhile}, a task that takes about as long as the
-     * recovery. The returned replicas are not started yet. If {@code meanwhile} fails, the replicas are closed.
+     * Recovers the replicas from a data directory that this node has already used in the cluster. The returned replicas
+     * are not started yet.
+     *
+     * <p>To save time, another thread recovers the replicas while the calling thread runs {@code meanwhile}, a task
+     * that takes about equally long. If {@code meanwhile} fails, the recovered replicas are closed.
      *
      * @throws IllegalStateException if a replica cannot be recovered from the stored data
      */

@@ -9,14 +9,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the application's callbacks on the executor that the application supplied. A task runs on a thread of the node
- * instead if that executor rejects the task because it is full or shut down, or if the executor terminates without
- * running the task.
+ * Runs the application's callbacks on the executor that the application supplied. In two cases, a callback runs on one
+ * of the node's threads instead:
  *
- * <p>The executor that runs the callbacks is supplied by the application. Its {@code execute} method may block until
- * its queue has room, or may run the task on the calling thread. This class therefore calls {@code execute} only from
- * threads that may block. It never does so from an event loop: a callback may be waiting for that loop, so blocking the
- * loop could cause a deadlock. This class is thread-safe.
+ * <ul>
+ *   <li>The application's executor rejects the task, because the executor is full or shut down.
+ *   <li>The application's executor accepts the task, but terminates without running the task.
+ * </ul>
+ *
+ * <p>The {@code execute} method of the application's executor may block until the executor's queue has room, or may run
+ * the task on the calling thread. This class therefore never calls {@code execute} from an event loop, but only from
+ * threads that may block. Blocking an event loop could cause a deadlock, because a callback may be waiting for that
+ * loop. Thread-safe.
  */
 final class CallbackExecutor implements Executor {
 

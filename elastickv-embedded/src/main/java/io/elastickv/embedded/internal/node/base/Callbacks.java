@@ -45,16 +45,17 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor that calls watch subscribers. It runs its tasks in batches. These batches never contain the
-     * tasks that complete futures, so that a slow subscriber does not delay a future.
+     * Returns the executor that calls watch subscribers. The executor runs its tasks in batches. Tasks that complete
+     * futures never share a batch with subscribers, so a slow subscriber does not delay a future.
      */
     public Executor listening() {
         return listening::add;
     }
 
     /**
-     * Returns an executor for internal work that callers may be waiting for. This work never runs on the application's
-     * executor, because that executor's only thread may be the waiting caller.
+     * Returns an executor for internal work that callers may be waiting for. The work never runs on the application's
+     * executor. If that executor had only one thread and the waiting caller occupied the thread, the work would never
+     * run.
      */
     public Executor own() {
         return own::add;
@@ -69,8 +70,8 @@ public final class Callbacks {
     }
 
     /**
-     * Schedules the periodic checks for callbacks that have not run. The checks run the callbacks that are stuck behind
-     * a slow callback in the same batch, and those that the application's executor dropped.
+     * Schedules periodic checks that find and run two kinds of delayed callbacks. The first kind is stuck behind a slow
+     * callback in the same batch. The second kind was dropped by the application's executor.
      */
     public void begin(NodeThreads threads) {
         List.of(completing, listening, own, functions).forEach(batcher -> threads.every(HELP_MILLIS, batcher::help));

@@ -1,15 +1,17 @@
 package io.elastickv.embedded.internal.node.base;
 
 /**
- * Determines when checkpoints are written. By default, a group's next checkpoint is due once the group has written as
- * many bytes to the log as its state holds. The checkpoint cost per write therefore does not grow with the state, and
- * the log that a restart replays stays proportional to the state.
+ * Determines when checkpoints are written. By default, a Raft group's next checkpoint is due when the group has written
+ * as many bytes to the log as the group's state holds.
+ *
+ * <p>A larger state makes checkpoints more expensive but also proportionally rarer, so the checkpoint cost per write
+ * stays constant. The amount of log that a restart replays stays proportional to the state.
  *
  * @param minimumBytes the minimum number of bytes that a group writes to the log between two checkpoints
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
- * @param logLimitBytes the size limit of the log that all groups of the node share. If {@code stateRatio} allows the
- *     groups more log in total, that larger size is the limit. When the log exceeds the limit, the groups that still
- *     need its oldest part write a checkpoint, however little they have logged.
+ * @param logLimitBytes the size limit of the log that all groups of the node share. The limit is raised automatically
+ *     if {@code stateRatio} allows the groups more log in total. When the log exceeds the limit, every group that still
+ *     needs the log's oldest part writes a checkpoint, even a group that has logged little.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {
@@ -44,10 +46,15 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
     }
 
     /**
-     * Returns how long the checkpoint writer pauses after a period of work, as a multiple of that period. The result is
-     * normally 3. With such pauses, checkpoints hardly slow down the application's writes, even on busy processors
-     * (docs/benchmarks.md). The result drops as a checkpoint becomes overdue. It is 0 if a caller is waiting for a
-     * checkpoint or the log is too large, because {@code urgency} is then very high.
+     * Returns how long the checkpoint writer pauses after a period of work, as a multiple of that period.
+     *
+     * <ul>
+     *   <li>Normally the result is 3. Checkpoints then hardly slow down the application's writes, even on busy
+     *       processors (docs/benchmarks.md).
+     *   <li>The result drops as a checkpoint becomes overdue.
+     *   <li>The result is 0 if {@code urgency} is very high. That is the case if a caller is waiting for a checkpoint
+     *       or the log is too large.
+     * </ul>
      *
      * @param urgency the amount of log written, as a multiple of the amount that makes a checkpoint due
      */

@@ -9,9 +9,10 @@ import java.util.function.BooleanSupplier;
 /**
  * The periodic tasks that must continue even if the node's control thread, which normally runs them, is blocked.
  *
- * <p>When the process runs out of file descriptors, writing a file can block indefinitely. The node's control thread
- * can then be stuck in its own write, or wait for a lock that another writing thread holds. The periodic tasks in this
- * class normally run on the control thread. While descriptors are short, a second thread runs them too. Thread-safe.
+ * <p>When the process runs out of file descriptors, writing a file can block indefinitely. The node's control thread,
+ * which normally runs the periodic tasks, can then get stuck. The thread may be writing a file itself, or may be
+ * waiting for a lock that a blocked writer holds. During a shortage of descriptors, a second thread therefore also runs
+ * the tasks. Thread-safe.
  */
 final class EssentialTasks {
 
@@ -19,9 +20,9 @@ final class EssentialTasks {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * Adds a periodic task that must continue even if the node's control thread is blocked. While the process is short
-     * of file descriptors, which can block that thread, a second thread runs the task every {@code millis}
-     * milliseconds.
+     * Adds a periodic task that must continue even if the node's control thread is blocked. A shortage of file
+     * descriptors can block the control thread. During such a shortage, a second thread runs the task every
+     * {@code millis} milliseconds.
      *
      * <p>Returns a wrapper that the control thread must run instead of the task itself. The wrapper holds a lock, so
      * the two threads never run the task at the same time.
@@ -40,8 +41,9 @@ final class EssentialTasks {
     /** Runs the tasks on {@code executor} while {@code condition} holds, unless they are already running there. */
     void runWhile(BooleanSupplier condition, Executor executor) {
         executor.execute(() -> {
-            // The condition may become true again after the inner loop ends but before the running flag is cleared. No
-            // other thread takes over in that case, so the outer loop checks the condition again.
+            // The condition may become true again just after the inner loop has ended, while the running flag is still
+            // set. Because the flag is set, no other thread starts running the tasks. The outer loop therefore checks
+            // the condition once more.
             while (condition.getAsBoolean() && running.compareAndSet(false, true)) {
                 try {
                     while (condition.getAsBoolean()) {

@@ -4,8 +4,13 @@ import java.nio.channels.ClosedByInterruptException;
 
 /**
  * Clears the current thread's interrupt flag for work that must run to completion, and restores the flag on
- * {@link #close}. If the flag stayed set, using a file channel would close that channel, and blocking calls would stop
- * waiting immediately. The interrupt could also get lost, because some libraries clear the flag.
+ * {@link #close}. Leaving the flag set would cause three problems:
+ *
+ * <ul>
+ *   <li>Using a file channel would close the channel.
+ *   <li>Blocking calls would stop waiting immediately.
+ *   <li>The interrupt could get lost, because some libraries clear the flag.
+ * </ul>
  */
 public final class InterruptFlag implements AutoCloseable {
 

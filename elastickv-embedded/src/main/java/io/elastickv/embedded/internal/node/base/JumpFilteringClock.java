@@ -3,10 +3,11 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * This node's wall clock in milliseconds since 1970, protected against brief forward jumps. A large forward jump is
- * accepted only after it has lasted for ten seconds, because keys that expire as a result cannot be restored. Until
- * then, the time continues as if the jump had not happened. A backward jump is accepted immediately, because it does
- * not expire any keys. Thread-safe.
+ * This node's wall clock in milliseconds since 1970, protected against brief forward jumps. Thread-safe.
+ *
+ * <p>A forward jump of the clock makes keys expire, and expired keys cannot be restored. This clock therefore accepts a
+ * large forward jump only after the jump has lasted for ten seconds. Until then, the time continues as if the jump had
+ * not happened. A backward jump expires no keys and is accepted immediately.
  */
 public final class JumpFilteringClock implements LongSupplier {
 
@@ -16,8 +17,8 @@ public final class JumpFilteringClock implements LongSupplier {
     private static final long CONFIRM_MILLIS = 10_000;
 
     /**
-     * How far the difference between the wall clock and the monotonic clock may move away from {@code acceptedOffset}
-     * before that field is updated.
+     * The tolerance for updating {@code acceptedOffset}, the stored difference between the wall clock and the monotonic
+     * clock. The field is updated only if the measured difference deviates from it by more than this amount.
      */
     private static final long DRIFT_MILLIS = 1_000;
 

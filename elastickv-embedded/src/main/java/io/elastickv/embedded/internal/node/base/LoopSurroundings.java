@@ -6,9 +6,9 @@ import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.WireLoop;
 
 /**
- * Connects an event loop to the network and to the callers. The loop waits for network input when it is idle, and
- * flushes its messages and callbacks in batches. Messages to peers are flushed before callbacks, so that the peers can
- * start working on them.
+ * Connects an event loop to the network and to the application's callers. An idle loop waits for network input. The
+ * loop flushes outgoing messages and callbacks in batches. Messages to peers are flushed first, so that the peers can
+ * start their work while the callbacks run.
  */
 record LoopSurroundings(ClusterChannel channel, WireLoop wires, CallbackBatcher callbacks)
         implements EventLoop.Surroundings {

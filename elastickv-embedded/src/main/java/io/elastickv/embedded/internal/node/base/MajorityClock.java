@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Keys expire by the time of a shard's leader. Because the leader uses this clock, a single wall clock that runs
  * ahead does not make keys expire early, even if it is the leader's own.
  *
- * <p>Each other member's time is stored as an offset from this node's monotonic clock. If this node's wall clock jumps,
- * those times do not jump with it, so the jump is detected immediately. Thread-safe.
+ * <p>This class stores each other member's time as an offset from this node's monotonic clock. If this node's wall
+ * clock jumps, the stored times are unaffected. The jump is therefore detected immediately, as a difference from the
+ * other members' times. Thread-safe.
  */
 public final class MajorityClock implements LongSupplier {
 
@@ -27,8 +28,9 @@ public final class MajorityClock implements LongSupplier {
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The range in which this node's time is the median of all known clocks. The bounds come from other members'
-     * clocks, and are stored as offsets from this node's monotonic clock, in milliseconds.
+     * The range of times within which this node's clock would be the median of all known clocks. Both ends of the range
+     * are the times of other members. Each end is stored as an offset from this node's monotonic clock, in
+     * milliseconds.
      */
     private record Bounds(long earlier, long later) {}
 

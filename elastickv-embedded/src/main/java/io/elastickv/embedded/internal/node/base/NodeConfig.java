@@ -80,8 +80,8 @@ public record NodeConfig(
      * @param durability how durable a write must be before it is acknowledged
      * @param engine the engine that keeps values in memory
      * @param memoryLimit the number of bytes that the process may use, or null to use the system's limit
-     * @param acceptMemoryLoss whether the node continues even though acknowledged writes may have been lost together
-     *     with the machine's memory
+     * @param acceptMemoryLoss whether the node continues even if acknowledged writes may have been lost. Writes that
+     *     were only in memory are lost when the machine crashes
      * @param segmentBytes the size of each log segment file
      * @param checkpoints determines when checkpoints are written
      * @param snapshotBytesPerSecond the maximum rate at which the node reads its checkpoints for other nodes
@@ -130,7 +130,8 @@ public record NodeConfig(
      * @param replicationFactor the number of replicas of each shard
      * @param graceMillis how long a node may be unreachable before its replicas are replaced, in milliseconds
      * @param spreading determines when load is spread over the nodes
-     * @param driving how this node runs the placement driver while it leads the catalog
+     * @param driving the settings of the placement driver, which splits, merges and moves shards. This node runs the
+     *     driver while it leads the catalog (the Raft group for cluster metadata)
      * @param scaling the autoscaling settings, or null if autoscaling is off
      */
     public record Placement(
@@ -174,9 +175,13 @@ public record NodeConfig(
     }
 
     /**
-     * Returns the placement driver's settings from {@link Driving}, with two values taken from this node's
-     * configuration: how long a node may be unreachable before its replicas are replaced, and when load is spread over
-     * the nodes.
+     * Returns the settings of the placement driver, which splits, merges and moves shards. The settings come from
+     * {@link Driving}, except for two values that come from this node's configuration:
+     *
+     * <ul>
+     *   <li>how long a node may be unreachable before its replicas are replaced;
+     *   <li>when load is spread over the nodes.
+     * </ul>
      */
     public DriverSettings driverSettings() {
         PlanSettings planning = placement.driving.settings().planning().withGraceMillis(placement.graceMillis);

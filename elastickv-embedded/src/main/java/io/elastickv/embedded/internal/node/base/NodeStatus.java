@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone the node's failure domain; may be empty
  * @param catalogRevision the latest catalog revision that the node knows
  * @param attributes the attributes that the application attached to the node
- * @param replacements the directory replacements that the node knows of; in each, a new data directory replaced a lost
- *     one
+ * @param replacements the known cases in which a member lost its data directory and replaced it with a new directory
  * @param shards the shards that the node leads, and the shards for which it has a replica but knows no leader
  * @param version the highest {@link ClusterVersion} that the node supports
  * @param clockMillis the node's wall clock in milliseconds since 1970, or {@link #NO_CLOCK} if the node does not report

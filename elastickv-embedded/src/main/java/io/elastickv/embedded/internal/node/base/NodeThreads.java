@@ -54,8 +54,8 @@ public final class NodeThreads implements AutoCloseable {
         this.splits = pool(node, "split", 1);
         this.upkeep = pool(node, "upkeep", 1);
         // Each task of this executor runs a batch of the application's callbacks. A callback may block for a long time,
-        // so each task gets its own thread. Normally one or two threads are in use. Even a task that is submitted after
-        // shutdown gets a thread, because a caller may be waiting for its result.
+        // so each task gets its own thread. Normally one or two threads are in use. Tasks are run even after shutdown,
+        // because a caller may be waiting for the result.
         ThreadFactory calling = named(node, "callback");
         this.callbacks = new ThreadPoolExecutor(
                 0,
@@ -98,7 +98,7 @@ public final class NodeThreads implements AutoCloseable {
         return serving;
     }
 
-    /** Returns the executor that creates the child replicas after splits, one at a time. */
+    /** Returns the executor that creates the replicas of the new shards that splits produce, one replica at a time. */
     public Executor splits() {
         return task -> splits.execute(guarded(task));
     }
@@ -108,7 +108,10 @@ public final class NodeThreads implements AutoCloseable {
         return upkeep;
     }
 
-    /** Returns the executor that runs the placement driver while this node leads the catalog. */
+    /**
+     * Returns the executor for the placement driver, which splits, merges and moves shards. The driver runs only while
+     * this node leads the catalog (the Raft group for cluster metadata).
+     */
     public ScheduledExecutorService placement() {
         return placement;
     }
@@ -157,9 +160,10 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /**
-     * Runs a task periodically, like {@link #every}, even if the thread that normally runs periodic tasks is stuck in a
-     * file operation. Whenever that thread may be stuck, {@link #runEssentialTasksWhile} runs the task on another
-     * thread. The task itself must not wait for a file operation.
+     * Runs a task periodically, like {@link #every}, even if the control thread is stuck in a file operation. The
+     * control thread normally runs all periodic tasks. Whenever the control thread may be stuck,
+     * {@link #runEssentialTasksWhile} runs the task on another thread. The task itself must not wait for a file
+     * operation.
      *
      * @param slowerWhenIdle whether the task runs at most once a second while the node is idle
      */
@@ -218,7 +222,8 @@ public final class NodeThreads implements AutoCloseable {
     @Override
     public void close() {
         control.shutdownNow();
-        // Abort checkpoints and snapshots in progress. They may take a long time, and no data is lost without them.
+        // Abort the checkpoints and snapshots that are in progress. Finishing them could take a long time, and aborting
+        // them loses no data.
         background.shutdownNow();
         serving.shutdownNow();
         placement.shutdownNow();

@@ -45,8 +45,9 @@ public final class Peers {
     }
 
     /**
-     * Forgets a disconnected node unless it is a member of the cluster. Client nodes, which store no data, come and go,
-     * each with a unique name, so remembering them would leak memory.
+     * Forgets a disconnected node, unless the node is a member of the cluster. Client nodes, which store no data,
+     * connect and disconnect frequently, and each client node has a unique name. Remembering all of them would leak
+     * memory.
      */
     private void forgetNonMember(String node) {
         ClusterLayout known = layout;
@@ -141,8 +142,9 @@ public final class Peers {
     }
 
     /**
-     * Returns whether any reachable node has reported in its latest status that it leads the group, or that it has a
-     * replica of the group but knows no leader.
+     * Returns whether the latest status message of any reachable node mentions the group. A status message mentions a
+     * group if the sender leads the group. The message also mentions a group if the sender has a replica of the group
+     * but knows no leader.
      */
     public boolean isHeardOf(int group) {
         return reachable.stream()
@@ -150,7 +152,10 @@ public final class Peers {
                 .anyMatch(status -> status != null && status.shards().containsKey(group));
     }
 
-    /** Returns whether {@code node} is reachable and has reported since it connected that it leads the group. */
+    /**
+     * Returns whether {@code node} is reachable and reports that it leads the group. Reports from before the current
+     * connection to the node do not count.
+     */
     public boolean leads(String node, int group) {
         NodeStatus status = liveStatus(node);
         NodeStatus.Shard shard = status == null ? null : status.shards().get(group);
@@ -165,8 +170,14 @@ public final class Peers {
     }
 
     /**
-     * Returns the other members that may have information which the local node lacks. These are the members that are
-     * unreachable, have not sent a status since they connected, or know a catalog revision later than {@code revision}.
+     * Returns the other members that may have information which the local node lacks. A member is included in any of
+     * these cases:
+     *
+     * <ul>
+     *   <li>The member is unreachable.
+     *   <li>The member has not sent a status since it connected.
+     *   <li>The member knows a revision of the catalog (the cluster's metadata) that is later than {@code revision}.
+     * </ul>
      */
     public Set<String> withoutCurrentStatus(long revision) {
         Set<String> unheard = new TreeSet<>();

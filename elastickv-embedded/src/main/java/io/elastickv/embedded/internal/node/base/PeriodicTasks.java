@@ -25,8 +25,8 @@ final class PeriodicTasks {
     private long beat;
 
     /**
-     * Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent, which means
-     * that they are unused and have stopped their heartbeats.
+     * Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent. A quiescent
+     * shard is unused and has stopped sending heartbeats.
      */
     PeriodicTasks(BooleanSupplier idle) {
         this.idle = idle;

@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads the CPU quota of this process from its Linux control group. The JVM knows the quota only if it was started
- * inside that control group. It does not notice when a service manager or an operator moves the process into the group
- * later.
+ * Reads the CPU quota of this process from the process's Linux control group (cgroup). The JVM knows the quota only if
+ * the JVM was started inside the cgroup. If a service manager or an operator moves the process into the cgroup later,
+ * the JVM does not notice.
  */
 final class ProcessorQuota {
 

@@ -7,9 +7,10 @@ import java.lang.management.ManagementFactory;
 final class Processors {
 
     /**
-     * How long a measurement of the CPU load is reused. The JVM reports the load since the previous query by any
-     * caller, so one node's query would shorten the period that another node in the process measures. All nodes in a
-     * process therefore share one measurement.
+     * How long a measurement of the CPU load is reused by all nodes in this process.
+     *
+     * <p>The nodes must share one measurement, because the JVM reports the load since the previous query by any caller.
+     * If each node queried the JVM, one node's query would shorten the period that the next node measures.
      */
     private static final long SHARED_NANOS = 800_000_000;
 

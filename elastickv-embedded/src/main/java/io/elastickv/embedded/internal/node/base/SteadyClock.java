@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.base;
 import java.util.function.LongSupplier;
 
 /**
- * A clock that starts at the wall clock time of its creation and then advances with a monotonic clock. Durations
- * measured with it are correct even if the machine's clock is set in between. Thread-safe.
+ * A clock that starts at the current wall clock time and then advances with a monotonic clock. Setting the machine's
+ * clock later has no effect on this clock, so measured durations stay correct. Thread-safe.
  */
 public final class SteadyClock implements LongSupplier {
 

@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delegates tasks to another executor and counts the unfinished ones, so that closing can wait for them. Thread-safe.
+ * Delegates tasks to another executor and counts the unfinished tasks, so that {@link #close} can wait for the tasks to
+ * finish. Thread-safe.
  */
 public final class TrackedExecutor implements Executor {
 
@@ -50,7 +51,7 @@ public final class TrackedExecutor implements Executor {
         }
     }
 
-    /** Runs its work at most once, although both the target executor and {@link #close} may call it. */
+    /** A task that runs at most once, even if both the target executor and {@link #close} try to run the task. */
     private final class Task implements Runnable {
 
         private final Runnable work;

@@ -8,10 +8,16 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Measures the used fraction of a node's capacity, averaged over a few seconds. The result is the utilization of the
- * busiest of these resources: all processors (including their use by other processes), each event loop, the disk and
- * the network. Each event loop counts separately because a shard runs on only one loop. A loop that has work but is
- * waiting for a processor counts as busy. Not thread-safe.
+ * Measures the used fraction of a node's capacity, averaged over a few seconds. Not thread-safe. The result is the
+ * utilization of the busiest of these resources:
+ *
+ * <ul>
+ *   <li>All processors together, including their use by other processes.
+ *   <li>Each event loop separately, because a shard runs on only one loop. A loop that has work but is waiting for a
+ *       processor counts as busy.
+ *   <li>The disk.
+ *   <li>The network.
+ * </ul>
  */
 public final class Utilization implements DoubleSupplier {
 

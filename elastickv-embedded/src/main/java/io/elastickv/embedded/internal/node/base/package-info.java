@@ -1,5 +1,5 @@
 /**
- * The foundation that all parts of a node share: its settings, threads, event loops and clocks, and its information
+ * The basic components that all parts of a node share: the settings, threads, event loops, clocks, and information
  * about other nodes.
  */
 @NullMarked

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
- *   <li>the group that has logged the most relative to the size of its state, or a group whose files hold data that has
- *       been deleted (see {@link SpaceReclaimer}).
+ *   <li>the group that has logged the most relative to the size of its state. A group also qualifies if its files still
+ *       contain deleted data (see {@link SpaceReclaimer}).
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
@@ -51,7 +51,10 @@ public final class Checkpointer {
     /** The minimum time between two checkpoints of the same group. */
     private static final long PAUSE_NANOS = 200_000_000L;
 
-    /** The urgency of reclaiming space. A group whose routine checkpoint is clearly overdue goes first. */
+    /**
+     * The urgency of a checkpoint whose only purpose is to free the disk space of deleted data. A routine checkpoint is
+     * due at an urgency of 1, so a routine checkpoint that is clearly overdue is written first.
+     */
     private static final double RECLAIM_URGENCY = 1.5;
 
     /** The number of consecutive failed checkpoints of a group, and the earliest time for its next checkpoint. */
@@ -194,9 +197,9 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns how long the thread that writes a checkpoint should pause, as a multiple of the time that it spends
-     * writing. The pauses are shorter the more urgently any group needs a checkpoint. The urgency is highest if a
-     * caller is waiting for a checkpoint.
+     * Returns how long the thread that writes a checkpoint should pause, as a multiple of the time that the thread
+     * spends writing. The pauses get shorter as any group's need for a checkpoint gets more urgent. The need is most
+     * urgent if a caller is waiting for a checkpoint.
      */
     private int pauses(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
@@ -209,8 +212,9 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns whether the node's log is larger than the configured limit, and also larger than the total that the
-     * groups normally write to it between their checkpoints.
+     * Returns whether the node's log is too large. The log is too large only if it exceeds two sizes. The first is the
+     * configured limit. The second is the total amount of log that the groups normally keep, given the sizes of their
+     * states.
      */
     private boolean logIsTooLarge(Collection<CheckpointedReplica> all) {
         long size = log.sizeBytes();
@@ -269,8 +273,8 @@ public final class Checkpointer {
         }
         boolean nothingNew =
                 !status.checkpoints().isEmpty() && status.checkpoints().get(0).index() >= status.appliedIndex();
-        // If a checkpoint was explicitly requested, it is written even if nothing has been applied since the last one,
-        // because the last one may be corrupt.
+        // An explicitly requested checkpoint is written even if no entry has been applied since the previous
+        // checkpoint, because the previous checkpoint may be corrupt.
         if (nothingNew && !wanted) {
             return 0;
         }
@@ -278,7 +282,10 @@ public final class Checkpointer {
         return (wanted ? 2e9 : 0) + (pressing.contains(groupId) ? 1e9 : 0) + outgrown;
     }
 
-    /** Returns what to do for the group that has been chosen. A checkpoint that is due precedes other steps. */
+    /**
+     * Returns the next step for the group that has been chosen. If a checkpoint is due, writing the checkpoint takes
+     * priority over the steps that only free disk space.
+     */
     private Step step(CheckpointedReplica group, Set<Integer> pressing) {
         Step step = reclaimer.next(group);
         int id = group.groupId();
@@ -334,7 +341,8 @@ public final class Checkpointer {
             @Override
             public void unknown() {}
         });
-        // The checkpoints of other groups must not wait for the entry to be committed.
+        // End this step without waiting for the proposed entry to be committed, so that the checkpoints of other groups
+        // are not delayed.
         ended(group, null);
     }
 

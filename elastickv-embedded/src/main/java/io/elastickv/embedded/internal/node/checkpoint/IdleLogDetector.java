@@ -1,15 +1,20 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 /**
- * Detects that the node's log is hardly being written and is too large compared with the data that the replicas
- * currently hold. A busy log may stay large, because its files are reused soon. Shrinking it would also require
- * frequent checkpoints, which would slow down the writes. This class is not thread-safe.
+ * Detects that the node's log should shrink. That is the case if the log receives hardly any writes, and is also too
+ * large compared with the replicas' current data. Not thread-safe.
+ *
+ * <p>A busy log may stay large, because its files are reused soon. Shrinking a busy log would also require frequent
+ * checkpoints, which would slow down the writes.
  */
 final class IdleLogDetector {
 
     private static final long INITIAL_PERIOD_NANOS = 10_000_000_000L;
 
-    /** The log counts as idle if less than its size divided by this number was written during one period. */
+    /**
+     * Determines when the log counts as idle. The bytes written during one observation period must be fewer than the
+     * log's size divided by this number.
+     */
     private static final int IDLE_DIVISOR = 32;
 
     private final ReclaimDelay period = new ReclaimDelay(INITIAL_PERIOD_NANOS);

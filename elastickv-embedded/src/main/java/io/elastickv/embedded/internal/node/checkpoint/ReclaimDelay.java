@@ -1,9 +1,10 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 /**
- * The time to wait before reclaiming disk space, which can take extra checkpoints. The delay is short at first, so that
- * the space of deleted data is released promptly. It doubles each time space is reclaimed, so that a workload that
- * fills and drains a queue again and again causes few such checkpoints. This class is not thread-safe.
+ * The time to wait before freeing the disk space of deleted data, which can require extra checkpoints. Not thread-safe.
+ *
+ * <p>The delay is short at first, so that space is freed promptly. The delay doubles each time space is freed. A
+ * workload that repeatedly fills and drains a queue therefore causes only a few extra checkpoints.
  */
 final class ReclaimDelay {
 

@@ -131,9 +131,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      */
     public Capture capture(long index, long term, byte[] configuration) {
         if (!machine.unsafeChildren().isEmpty()) {
-            // A shard that was split off from this one has no checkpoint yet. After a crash, it can be restored only by
-            // replaying the split command in this shard's log. If this shard wrote a checkpoint now, the replay would
-            // start after that command.
+            // Do not write a checkpoint while a shard that was split off from this shard has no checkpoint of its own.
+            // After a crash, the new shard can be restored only by replaying the split command in this shard's log. A
+            // checkpoint of this shard would make the replay start after the split command.
             throw new IllegalStateException(GroupName.of(group)
                     + ": cannot write a checkpoint until these shards, which were split off from this"
                     + " shard, have their own checkpoints: "
@@ -224,7 +224,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         try {
             for (CheckpointManifest manifest : directory.manifests()) {
                 if (manifest.index() == newest.index()) {
-                    // A checkpoint reuses the files of unchanged data, which may have been damaged since their writing.
+                    // Verify the newest checkpoint before deleting the older checkpoints. A checkpoint reuses older
+                    // files for unchanged data, and those files may have been damaged since they were written.
                     directory.verify(manifest);
                     deleteBefore(manifest);
                 }
@@ -262,7 +263,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     private void deleteBefore(CheckpointManifest manifest) throws IOException {
         if (Arrays.equals(manifest.configuration(), Configuration.EMPTY.encode())) {
-            // If a checkpoint lists no members, the recovery takes the members from an older checkpoint.
+            // This checkpoint does not list the group's members. Keep the older checkpoints, because a recovery must
+            // take the members from an older checkpoint.
             directory.retain(retained);
         } else {
             directory.deleteBefore(manifest.index());
@@ -354,10 +356,11 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     // ---- serving snapshots
 
     /**
-     * Selects a checkpoint for another node to fetch, and protects it from deletion. Only checkpoints that include the
-     * log entry {@code leastIndex} qualify. Among those, this method prefers the checkpoint at index {@code haveIndex},
-     * which the other node has already partly fetched. If that one is not available, it selects the newest. Returns
-     * null if no checkpoint qualifies.
+     * Selects a checkpoint for another node to fetch, and protects the checkpoint from deletion. Only checkpoints that
+     * include the log entry {@code leastIndex} qualify. Returns null if no checkpoint qualifies.
+     *
+     * <p>{@code haveIndex} is the index of a checkpoint that the other node has already partly fetched. If that
+     * checkpoint still exists and qualifies, it is selected. Otherwise the newest checkpoint is selected.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 /**
- * Detects that a replica's data has shrunk, so that its checkpoints and its log are larger than necessary. The detector
- * compares the current size with the largest size since space was last reclaimed. It therefore does not matter which
- * commands removed the data. This class is not thread-safe.
+ * Detects that a replica's data has shrunk, which leaves the replica's checkpoints and log larger than necessary. The
+ * detector compares the current size of the data with the largest size since disk space was last freed. The detector
+ * looks only at sizes, so it notices deletions by any kind of command. Not thread-safe.
  */
 final class ShrinkDetector {
 
@@ -12,10 +12,17 @@ final class ShrinkDetector {
     /** The longest time to wait for a deletion that is still in progress. */
     private static final long LONGEST_WAIT_NANOS = 2 * ReclaimDelay.LONGEST_NANOS;
 
-    /** The deleted data must exceed the remaining data divided by this number, which is a fifth of the peak. */
+    /**
+     * Disk space is freed only if the deleted data exceeds the remaining data divided by this number. In other words,
+     * more than a fifth of the data at its peak size must have been deleted.
+     */
     private static final int REMAINING_DIVISOR = 4;
 
-    /** A deletion counts as being in progress while it removes the peak divided by this number within each delay. */
+    /**
+     * Determines whether a mass deletion is still in progress, in which case freeing disk space is postponed. The
+     * deletion is in progress as long as each waiting period removes more than the data's peak size divided by this
+     * number.
+     */
     private static final int PROGRESS_DIVISOR = 64;
 
     private final long minimumBytes;

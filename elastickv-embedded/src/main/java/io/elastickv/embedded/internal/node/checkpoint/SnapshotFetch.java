@@ -21,9 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One snapshot transfer from another node. The fetch opens a checkpoint on the source node, reads it with a few chunks
- * in flight, and writes the chunks to the local checkpoint directory. It then commits the files as a local checkpoint
- * and loads that checkpoint.
+ * One snapshot transfer from another node, the source. The transfer has these steps:
+ *
+ * <ul>
+ *   <li>Open a checkpoint on the source.
+ *   <li>Read the checkpoint in chunks, with a few requests in flight, and write the chunks to the local checkpoint
+ *       directory.
+ *   <li>Commit the received files as a local checkpoint, and load that checkpoint.
+ * </ul>
  *
  * <p>After a lost connection, the fetch resumes without reading the received chunks again. Thread-safe. No thread
  * blocks while the fetch waits for the source.
@@ -408,8 +413,8 @@ final class SnapshotFetch {
 
             @Override
             public void failure(RpcFailure failure) {
-                // The failure is harmless. The node that sent the snapshot releases the checkpoint's files on its own
-                // when it has received no request for a while.
+                // The failure is harmless. The node that sent the snapshot releases the checkpoint's files anyway after
+                // a period without requests.
             }
         });
     }

@@ -5,10 +5,14 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 
 /**
- * The RPC messages of a snapshot transfer. The receiver sends all requests. Its first request opens a checkpoint on the
- * source node. The reply contains the manifest, which lists the checkpoint's files, and a snapshot lease, which keeps
- * the source from deleting those files. The receiver then reads the files in pipelined chunks and finally ends the
- * lease.
+ * The RPC messages of a snapshot transfer. The receiving node sends all requests, in this order:
+ *
+ * <ul>
+ *   <li>The receiver opens a checkpoint on the source node. The reply contains the manifest, which lists the
+ *       checkpoint's files. The reply also grants a lease, which keeps the source from deleting those files.
+ *   <li>The receiver reads the files in pipelined chunks.
+ *   <li>The receiver ends the lease.
+ * </ul>
  *
  * <pre>
  * open:  version u8 = 1 | group i32 | leastIndex i64 | haveIndex i64

@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves this node's checkpoints to other nodes, at a limited rate so that clients are not slowed down. Thread-safe.
  *
- * <p>A node that reads a checkpoint holds a snapshot lease, which keeps this node from deleting the checkpoint and the
- * log entries after it. The snapshot lease ends when the reading node has finished and has had time to catch up from
- * the log. It also ends when that node has sent no request for 30 seconds.
+ * <p>A node that reads a checkpoint from this node holds a snapshot lease. During the lease, this node keeps the
+ * checkpoint and the log entries after the checkpoint. The lease normally ends when the reader has finished and has had
+ * time to catch up from the log. The lease also ends if the reader sends no request for 30 seconds.
  */
 public final class SnapshotServer {
 

@@ -14,18 +14,29 @@ import java.util.Map;
  * Decides how a node releases the disk space of data that has been deleted (ADR 0040). The {@link Checkpointer} carries
  * out the steps.
  *
- * <p>Reclaiming starts for a replica in two cases: its data has shrunk ({@link ShrinkDetector}), or its entries keep
- * the node's shared log from shrinking although that log is too large and hardly written ({@link IdleLogDetector}). The
- * replica's applied index at that moment is called its <em>target</em>. Reclaiming ends when the replica has deleted
- * all checkpoints before the target and all log entries up to the target.
+ * <p>A replica starts to reclaim disk space in two cases:
  *
- * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged.
- * Reclaiming deletes the old checkpoints, so it would have to write two new ones. Two checkpoints need different log
- * indexes, but the log of an idle replica does not advance.
+ * <ul>
+ *   <li>The replica's data has shrunk ({@link ShrinkDetector}).
+ *   <li>The node's shared log is too large and hardly written, but cannot shrink because of the replica's entries
+ *       ({@link IdleLogDetector}).
+ * </ul>
  *
- * <p>If its group has other voters, an idle replica keeps only one checkpoint, because it can fetch a snapshot if that
- * checkpoint is damaged. If the idle replica is the only voter, it advances its log with an entry that has no effect,
- * and then writes a second checkpoint.
+ * <p>A replica's applied index at the start of reclaiming is called the replica's <em>target</em>. Reclaiming ends when
+ * the replica has deleted all checkpoints before the target and all log entries up to the target.
+ *
+ * <p>A replica normally keeps two checkpoints and the log after the older checkpoint, in case the newer checkpoint is
+ * damaged. To free disk space, the replica would have to replace both checkpoints with new ones. An idle replica cannot
+ * simply do so: two checkpoints need different log indexes, and the log of an idle replica does not advance.
+ *
+ * <p>How an idle replica frees disk space depends on its Raft group:
+ *
+ * <ul>
+ *   <li>If the group has other voters, the replica keeps only one checkpoint. Should that checkpoint be damaged, the
+ *       replica can fetch a snapshot from another voter.
+ *   <li>If the replica is the only voter, the replica needs two checkpoints at different log indexes. The replica
+ *       appends an entry that has no effect, and then writes the second checkpoint.
+ * </ul>
  *
  * <p>This class is not thread-safe.
  */
@@ -36,7 +47,10 @@ final class SpaceReclaimer {
         NONE,
         /** Write a checkpoint. */
         CHECKPOINT,
-        /** Write a checkpoint that shares no file with the previous one, so that either can replace the other. */
+        /**
+         * Write a checkpoint that shares no file with the previous checkpoint, so that one damaged file cannot ruin
+         * both.
+         */
         INDEPENDENT_CHECKPOINT,
         /** Append an entry that has no effect, so that another checkpoint can be written. */
         APPEND_ENTRY,
@@ -44,7 +58,10 @@ final class SpaceReclaimer {
         KEEP_ONLY_NEWEST
     }
 
-    /** Deleting less than {@link CheckpointPolicy#minimumBytes} divided by this number is not worth a checkpoint. */
+    /**
+     * Determines the smallest deletion that justifies a checkpoint to free disk space. That size is
+     * {@link CheckpointPolicy#minimumBytes} divided by this number.
+     */
     private static final int MINIMUM_SHRINKAGE_DIVISOR = 32;
 
     private static final class Replica {
@@ -108,8 +125,8 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Informs the detector of checkpoints whose data it may not have measured, because they were written before a
-     * restart or fetched from another replica.
+     * Reports the sizes of the replica's checkpoints to the {@link ShrinkDetector}. The detector may never have seen
+     * the data at those sizes, because a checkpoint may date from before a restart or come from another replica.
      */
     private static void noteCheckpoints(Replica replica, List<Snapshot> kept) {
         if (kept.isEmpty() || kept.get(0).index() == replica.newestIndex) {
@@ -123,16 +140,19 @@ final class SpaceReclaimer {
 
     /** Returns whether the replica has applied entries in the files that the log is trying to free. */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
-        // If the two first indexes differ, a compaction is being written, which may already free the files.
+        // The replica and the log disagree about the first index while a compaction is being written. That compaction
+        // may already free the files, so the replica then does not count as an obstacle.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
                 && status.firstIndex() <= status.appliedIndex();
     }
 
     /**
-     * Schedules a second checkpoint if the replica is its group's only voter, has one checkpoint, and has no log
-     * entries before that checkpoint. A shard that a split has just created is in this state. If its checkpoint were
-     * damaged, it could be rebuilt only from the log of the shard that was split, and that log may soon be discarded.
+     * Schedules a second checkpoint for a replica that could not recover from damage to its only checkpoint. Such a
+     * replica is the only voter of its group, and has no log entries from before the checkpoint.
+     *
+     * <p>A shard that a split has just created has only one checkpoint and no earlier log. If the checkpoint were
+     * damaged, the new shard could be rebuilt only from the original shard's log. That log may soon be discarded.
      */
     private static void requireFallback(Replica replica) {
         ReplicaStatus status = replica.group.status();
@@ -172,7 +192,9 @@ final class SpaceReclaimer {
         }
         List<Snapshot> kept = status.checkpoints();
         if (kept.isEmpty() || kept.get(0).index() < replica.target) {
-            // The previous checkpoint becomes an only voter's last fallback, because the log before it is discarded.
+            // If the replica is the only voter, the new checkpoint must share no file with the previous checkpoint. The
+            // older log is about to be discarded, so the previous checkpoint will be the only fallback if the new
+            // checkpoint is damaged.
             return isOnlyVoter(status) ? Step.INDEPENDENT_CHECKPOINT : Step.CHECKPOINT;
         }
         if (group.snapshots().pinnedIndex() < replica.target) {

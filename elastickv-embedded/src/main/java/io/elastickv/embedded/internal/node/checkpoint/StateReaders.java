@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * (the replica's state on disk) that is sent to another node. Thread-safe.
  *
  * <p>Sending a large snapshot takes minutes, so a caller that waits for the receiver must know whether the transfer is
- * advancing. Two phases report no progress: this node's writing of the checkpoint, and the receiver's loading of it.
- * Each of these phases counts as advancing for a limited time (its <em>time allowance</em>), which grows with the size
- * of the checkpoint.
+ * advancing. However, no progress is reported while this node writes the checkpoint, or while the receiver loads the
+ * checkpoint. Each of these two phases is assumed to be advancing for a limited time. This <em>time allowance</em>
+ * grows with the checkpoint's size.
  */
 public final class StateReaders {
 
@@ -106,8 +106,9 @@ public final class StateReaders {
     }
 
     /**
-     * Returns a human-readable description of the node's progress. The text keeps changing while the transfer advances
-     * or its time allowance lasts, so an unchanged text indicates a stalled transfer.
+     * Returns a human-readable description of the node's progress in fetching a snapshot. The text keeps changing while
+     * the transfer advances. It also keeps changing for a limited time while the snapshot is being written or loaded.
+     * An unchanged text therefore indicates a stalled transfer.
      *
      * @param stateBytes the approximate size of the checkpoint, if a checkpoint must be written first
      * @return the description, or an empty string if the node is not fetching a snapshot from this replica

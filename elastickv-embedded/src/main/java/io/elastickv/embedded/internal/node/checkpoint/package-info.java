@@ -1,6 +1,6 @@
 /**
- * Schedules the checkpoints of a node, and transfers a checkpoint as a snapshot to a replica that is too far behind to
- * catch up from the log (ADR 0008).
+ * Schedules the checkpoints of a node, and transfers checkpoints between nodes. A replica that is too far behind to
+ * catch up from the log receives a checkpoint as its Raft snapshot (ADR 0008).
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.checkpoint;

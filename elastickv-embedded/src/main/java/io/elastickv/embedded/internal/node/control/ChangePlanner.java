@@ -16,14 +16,20 @@ import org.jspecify.annotations.Nullable;
  * Decides the next membership change that a shard's leader makes. The decision is a pure function of the leader's
  * observations, so a new leader continues where the previous leader stopped.
  *
- * <p>To replace a member whose data directory was lost, the leader creates a replica on that member's node and adds the
- * replica as a learner. When the learner has caught up, the leader removes the lost member and then promotes the
- * learner. A learner does not vote, so this order never raises the number of votes that a majority needs. The lost
- * member also stays a voter no longer than necessary.
+ * <p>A leader replaces a member whose data directory was lost in these steps:
  *
- * <p>A learner exists only temporarily, while a lost member is being replaced or {@code addReplica} is running. A
- * learner that has caught up is promoted to a voter. If a learner's own data directory was lost, that learner is
- * removed as soon as the group has another member on the same node.
+ * <ul>
+ *   <li>The leader creates a new replica on the lost member's node, and adds the replica as a learner.
+ *   <li>When the learner has caught up, the leader removes the lost member.
+ *   <li>The leader promotes the learner to a voter.
+ * </ul>
+ *
+ * <p>The lost member is removed before its replacement becomes a voter, so the number of votes needed for a majority
+ * never rises. The lost member also stays a voter no longer than necessary.
+ *
+ * <p>Learners are temporary. A group has a learner only while a lost member is being replaced or {@code addReplica} is
+ * running. A learner that has caught up is promoted to a voter. If a learner loses its own data directory, the leader
+ * first adds a replacement on the same node and then removes the learner.
  */
 final class ChangePlanner {
 
@@ -88,8 +94,8 @@ final class ChangePlanner {
         }
 
         /**
-         * Returns whether the member can help form a majority: it responds and has not lost any entry that it
-         * acknowledged.
+         * Returns whether the member can help form a majority. The member must be responding, and must still have every
+         * log entry that it has acknowledged.
          */
         boolean canVote(String member) {
             PeerProgress peer = progress.get(member);
@@ -145,8 +151,9 @@ final class ChangePlanner {
                     return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
                 }
             } else if (observations.isAlone(learner)) {
-                // This learner's data directory was lost. Keep the learner in the configuration until it has a
-                // replacement, because nothing else records that its node should have a replica.
+                // This learner's data directory was lost. Keep the learner in the Raft configuration until a
+                // replacement has been added. The configuration is the only record that the learner's node should have
+                // a replica.
                 if (observations.reachable().contains(node)) {
                     return observations.make(node);
                 }
@@ -170,10 +177,12 @@ final class ChangePlanner {
     }
 
     /**
-     * Returns requests to create the replicas that may be missing since this shard was split off from its parent. A
-     * replica may be missing if the leader has not heard from it although its node is reachable. This happens if the
-     * node skipped the split in the parent's log by installing a later snapshot. Only the node itself knows whether its
-     * replica is really missing.
+     * Returns requests to create this shard's replicas on the nodes that may have missed the split that created the
+     * shard.
+     *
+     * <p>A node misses a split if it installs a later snapshot of the parent shard instead of applying the split entry.
+     * The leader suspects this case if a node is reachable but the node's replica has never responded. Only the node
+     * itself knows whether the replica is really missing.
      *
      * @param first the shard's configuration at the time of the split
      */

@@ -17,10 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a merge chunk from the source shard to the leader of the target shard, for as long as cluster version 3 is not
- * active. A merge chunk is the data of the slots that one step of a shard merge moves. The chunk is read onto the heap,
- * and is sent as one log entry, or in several parts if it has grown too large for one entry. From cluster version 3 on,
- * {@link ChunkTransfer} is used instead. Thread-safe.
+ * Sends the data of some slots from the source shard of a merge to the leader of the target shard. The data that one
+ * step of a merge moves is called a merge chunk. Thread-safe.
+ *
+ * <p>This class is used only before cluster version 3; later versions use {@link ChunkTransfer}. This class reads all
+ * data of a merge step onto the heap and sends the data as one log entry. Data that has grown too large for one entry
+ * is sent in several parts.
  */
 final class ChunkSender {
 
@@ -38,9 +40,9 @@ final class ChunkSender {
     private static final int ENVELOPE_BYTES = 32;
 
     /**
-     * The maximum number of retries for one part of the data that a shard merge moves, if the leader of the receiving
-     * shard refuses that part. These retries take about one second in total. Retrying for longer could be futile,
-     * because the receiving shard may have a different leader by then.
+     * How often a merge retries one part of its data if the leader of the receiving shard refuses the part. All retries
+     * together take about one second. Retrying for longer could be futile, because the receiving shard may have a
+     * different leader by then.
      */
     private static final int MAX_REFUSALS = 20;
 
@@ -133,10 +135,11 @@ final class ChunkSender {
     }
 
     /**
-     * Sends one part of the data, and sends the next part once the target shard has applied it. If the target's leader
-     * is busy and refuses a part, the part is retried for a while, because otherwise a transfer under load might never
-     * finish. If the retries are exhausted or a part is lost, this transfer fails, and a later transfer starts again
-     * from the first part.
+     * Sends one part of the data, and sends the next part after the target shard has applied this part.
+     *
+     * <p>A busy leader of the target shard may refuse a part. A refused part is retried for a while, because a transfer
+     * under load might otherwise never finish. The transfer fails if the retries are exhausted or a part is lost. A
+     * later transfer then starts again from the first part.
      */
     private void sendPart(
             OwnershipProtocol.Absorb request,

@@ -14,15 +14,22 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a range of slots of any size (a merge chunk) from this node's replica of the source shard to the target shard
- * (ADR 0041). The transfer first copies the slots while the source shard still serves them. It then makes the source
- * shard give up the slots, and finally sends the changes that were made during the copy. If the source shard has given
- * up the slots before the transfer starts, the transfer only copies them.
+ * Moves a range of slots of any size from this node's replica of a merge's source shard to the target shard (ADR 0041).
+ * The range is called a merge chunk. The transfer has three steps:
  *
- * <p>The data is sent in parts. One part is in flight at a time, and it is sent again until the target shard has
- * applied it. The transfer therefore survives a change of the target shard's leader. The transfer also continues if
- * this node loses the leadership of the source shard, because as a follower the node still applies every write to the
- * slots. All methods run on the source shard's event loop.
+ * <ul>
+ *   <li>Copy the slots' data while the source shard still serves the slots.
+ *   <li>Make the source shard give up the slots.
+ *   <li>Send the changes that were made during the copy.
+ * </ul>
+ *
+ * <p>If the source shard has already given up the slots when the transfer starts, the transfer only copies the data.
+ *
+ * <p>The data is sent in parts, one part at a time. Each part is resent until the target shard has applied the part.
+ * The transfer therefore survives a change of the target shard's leader.
+ *
+ * <p>The transfer continues even if this node loses the leadership of the source shard. As a follower, this node still
+ * applies every write to the slots, so it still has the data to send. All methods run on the source shard's event loop.
  */
 final class ChunkTransfer {
 
@@ -40,10 +47,17 @@ final class ChunkTransfer {
     /** The time without progress after which the transfer ends. The placement driver can then start a new transfer. */
     private static final long STALLED_NANOS = 30_000_000_000L;
 
-    /** After all slots were read, the backlog of changes must shrink within this many parts. */
+    /**
+     * After the first copy of all slots, the transfer sends the keys that have changed in the meantime. If this backlog
+     * does not shrink within this number of sent parts, the transfer stops trying to catch up.
+     */
     private static final int CATCH_UP_PARTS = 8;
 
-    /** The placement driver counts each new text as progress, but remembers only a limited number of texts. */
+    /**
+     * The approximate number of different byte counts that the progress text reports. The placement driver, which
+     * coordinates merges, treats each new text as progress. The driver remembers only a limited number of texts, so the
+     * byte count is rounded.
+     */
     private static final int PROGRESS_STEPS = 1_000;
 
     private record EncodedPart(byte[] command, boolean isLast) {}
@@ -74,7 +88,8 @@ final class ChunkTransfer {
     /**
      * Creates a transfer, which does nothing until {@link #step} is called.
      *
-     * @param give the command that gives the slots away; it is proposed unless the shard has already applied it
+     * @param give the command that makes the source shard give up the slots. The transfer proposes the command unless
+     *     the shard has already applied it
      * @param ended receives the outcome. A refusal means that the merge should be aborted
      */
     ChunkTransfer(Context context, ShardHost host, GiveSlots give, TargetShard target, Consumer<Answer> ended) {
@@ -153,7 +168,8 @@ final class ChunkTransfer {
 
     private void stepWhileServing() {
         if (!copy.isValid() && sentBytes == 0) {
-            // The changes have accumulated while the transfer was waiting for the target shard.
+            // Too many changes accumulated while the transfer was waiting for the target shard. No data has been sent
+            // yet, so start the copy again.
             restart();
         }
         if (!copy.isValid()) {
@@ -171,7 +187,9 @@ final class ChunkTransfer {
         }
     }
 
-    /** Copies changed keys for as long as that makes the backlog smaller. */
+    /**
+     * Sends the keys that have changed since they were copied, for as long as the backlog of such keys keeps shrinking.
+     */
     private void catchUp() {
         long backlogBytes = copy.backlogBytes();
         boolean compares = catchUpParts++ % CATCH_UP_PARTS == 0;
@@ -183,9 +201,13 @@ final class ChunkTransfer {
         }
     }
 
-    /** Gives the slots away, unless so much remains to be sent that they would be unavailable for a long time. */
+    /**
+     * Makes the source shard give up the slots if little data remains to be sent, and abandons the transfer otherwise.
+     * Once given up, the slots are unavailable until the remaining data has arrived.
+     */
     private void giveIfSmall(long remainingBytes) {
-        // A backlog of one value of the maximum size is slightly larger than the smallest value of mostBytes.
+        // Allow slightly more than mostBytes. Otherwise, with the smallest setting of mostBytes, a single changed value
+        // of the maximum size would exceed the limit.
         if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
             give();
         } else {
@@ -274,7 +296,9 @@ final class ChunkTransfer {
 
     private void retry(String why) {
         problem = why;
-        // The placement driver tells only the source shard's current leader which node leads the target shard.
+        // The target shard's leader may have changed, so ask the local replica of the target shard. The placement
+        // driver, which coordinates the merge, reports a new leader only to the source shard's leader. This node may no
+        // longer lead the source shard.
         String leader = context.owners().leaderOf(target.shard());
         if (leader != null) {
             target = target.at(target.shard(), leader);
@@ -288,8 +312,8 @@ final class ChunkTransfer {
     }
 
     /**
-     * Ends the transfer and asks the target shard to delete what it has received. If that request is lost, the target
-     * shard deletes the data after a timeout.
+     * Ends the transfer and asks the target shard to delete the data received so far. If the request is lost, the
+     * target shard deletes the data after a timeout.
      */
     private void abandon(Answer outcome) {
         target.takeIn(SlotMoves.encoded(new DiscardCopy(copy.id())), ignored -> {});

@@ -156,9 +156,9 @@ public final class ControlProtocol extends ControlClient {
     }
 
     /**
-     * Asks {@code leader} how many of the shard's slots, starting at slot {@code first}, can be moved in one step of a
-     * merge. On success, the text of the answer is the number of the last slot that fits into the step. Returns null if
-     * the leader does not respond.
+     * Asks {@code leader} how many of the shard's slots one step of a merge can move, starting at slot {@code first}.
+     * On success, the answer's text is the number of the last slot that fits into the step. Returns null if the leader
+     * does not respond.
      */
     public @Nullable Answer measure(String leader, int shard, int first, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putShort(first));
@@ -174,17 +174,20 @@ public final class ControlProtocol extends ControlClient {
     }
 
     /**
-     * Asks {@code leader} to send the data of the slots that its shard has given up in a merge to the shard that takes
-     * over those slots. The request is idempotent. Returns null if the transfer does not finish in time.
+     * Asks the leader of a merge's source shard to send data to the target shard. The data belongs to the slots that
+     * the source shard has already given up. The request is idempotent. Returns null if the transfer does not finish in
+     * time.
      */
     public @Nullable Answer absorb(String leader, OwnershipProtocol.Absorb request, long deadlineNanos) {
         return changed(ask(leader, RpcMethods.MERGE_ABSORB, request.encode(), deadlineNanos));
     }
 
     /**
-     * Asks {@code leader} to delete the data of the slots that its shard has handed to another shard in a merge. A
-     * shard's epoch is a number that grows whenever the shard's slots change. The parameter {@code epoch} identifies
-     * the slots: it is the epoch that began when the shard gave them up. Returns null if the leader does not respond.
+     * Asks {@code leader} to delete the data of the slots that its shard has handed to another shard in a merge.
+     * Returns null if the leader does not respond.
+     *
+     * <p>The parameter {@code epoch} identifies the slots to delete. A shard's epoch is a version number that grows
+     * whenever the shard's slots change. Pass the epoch that began when the shard gave up the slots.
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));
@@ -192,8 +195,8 @@ public final class ControlProtocol extends ControlClient {
     }
 
     /**
-     * Requests that {@code leader} raise a shard's ownership epoch, which is the version number of the shard's slot
-     * ownership. Afterwards, no delayed split or merge step that expects {@code expectedEpoch} can take effect.
+     * Asks {@code leader} to raise a shard's epoch, which is the version number of the shard's slot ownership. A
+     * delayed split or merge step that still expects {@code expectedEpoch} is rejected from then on.
      *
      * @param epoch the shard's new ownership epoch, unless the epoch has already changed
      * @return the response, or null if the leader does not respond
@@ -292,9 +295,9 @@ public final class ControlProtocol extends ControlClient {
             responder.reply(NO);
             return;
         }
-        // A new leader cannot serve requests until it has applied its log. This leader knows which entries the intended
-        // successor has stored, but not which it has applied, so it asks the successor before transferring the
-        // leadership.
+        // Before transferring the leadership, ask the intended successor how much of the log it has applied. A new
+        // leader cannot serve requests until it has applied its log. The current leader knows only which entries the
+        // successor has stored, not which entries the successor has applied.
         byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
         calls.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
             @Override

@@ -9,13 +9,13 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 
 /**
- * Announces to the other nodes that this node is closing, before it transfers its Raft leaderships to them. Without the
- * announcement, the placement driver, which balances the leaders, would transfer the leaderships back while this node
- * is still reachable.
+ * Announces to the other nodes that this node is closing. The announcement is sent before this node hands over its Raft
+ * leaderships. Without the announcement, the placement driver, which balances the leaders, would move the leaderships
+ * back to this node while the node is still reachable.
  *
- * <p>A Raft leader that runs an earlier release of Elastickv ignores the announcement that this node is closing. Even
- * so, such a leader cannot transfer its leadership to a closing node, because it asks the target node before every
- * transfer, and a closing node refuses. This class is thread-safe.
+ * <p>Nodes that run an earlier release of Elastickv ignore the announcement that this node is closing. A leader on such
+ * a node still cannot transfer its leadership to this node. Every leader asks the target node before a transfer, and a
+ * closing node refuses. Thread-safe.
  */
 public final class Departure {
 

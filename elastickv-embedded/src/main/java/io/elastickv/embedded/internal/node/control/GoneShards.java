@@ -13,10 +13,12 @@ import org.slf4j.LoggerFactory;
  * Requests that nodes delete their leftover replicas of shards that were merged into other shards. Thread-safe and
  * non-blocking.
  *
- * <p>After a shard has been merged into another, the catalog's leader normally tells the members of the obsolete shard
- * to delete their replicas. A node can miss that request if it is down at the time and its replica has already been
- * removed from the shard's Raft group. Such a node later reports in its status that the leftover replica has no leader.
- * This class responds by asking the node to delete the replica.
+ * <p>After a merge, the replicas of the obsolete shard must be deleted. Normally, the leader of the catalog (the Raft
+ * group for cluster metadata) sends a delete request to each member of the obsolete shard. A node misses the request if
+ * the node is down and has already been removed from the shard's Raft group.
+ *
+ * <p>A node with a leftover replica of a merged shard reports in its status messages that the replica has no leader.
+ * This class responds to such a report by asking the node to delete the replica.
  */
 public final class GoneShards {
 

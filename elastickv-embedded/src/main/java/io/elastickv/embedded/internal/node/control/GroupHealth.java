@@ -12,10 +12,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the health of one group while a readiness check polls the group's leader.
  *
- * <p>A readiness check polls the leader to find out which replicas are <i>complete</i>. A complete replica is a voter,
- * has responded to the leader since the polling began, and has reached a target log index. The target is the leader's
- * last log index at the time of its first answer. The target stays fixed, because a follower could never catch up with
- * a moving target while writes continue. Not thread-safe.
+ * <p>A readiness check polls the leader to find out which replicas are <i>complete</i>. A complete replica meets three
+ * conditions:
+ *
+ * <ul>
+ *   <li>The replica is a voter.
+ *   <li>The replica has responded to the leader since the polling began.
+ *   <li>The replica has reached the last log index that the leader reported in its first answer.
+ * </ul>
+ *
+ * <p>The log index that the replicas must reach stays fixed during a check. While writes continue, a follower could
+ * never catch up with the leader's current last index. Not thread-safe.
  */
 final class GroupHealth {
 
@@ -108,8 +115,8 @@ final class GroupHealth {
     }
 
     /**
-     * Checks that the node has an up-to-date voting replica of the group, if it should have one. Returns a description
-     * of the problem, or null if there is none.
+     * Checks that {@code node} has an up-to-date voting replica of the group. Returns a description of the problem if
+     * the check fails. Returns null if the node has such a replica, or is not supposed to have a replica.
      */
     @Nullable
     String missing(String node) {

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers for a short time that a node had no memory for a replica, so that the shard's leader can pass the refusal
- * on and does not ask again at once. Thread-safe.
+ * Remembers for a short time that a node refused a new replica for lack of memory. During that time, the shard's leader
+ * reports the refusal to its callers instead of asking the node again. Thread-safe.
  */
 final class MemoryRefusals {
 
@@ -32,8 +32,8 @@ final class MemoryRefusals {
     /**
      * Records a refusal.
      *
-     * @param restores whether the replica replaces one that the node has lost. Nobody requested such a replica, so the
-     *     refusal is logged instead of being returned
+     * @param restores whether the replica was meant to replace a replica that the node has lost. No caller is waiting
+     *     for such a replica, so the refusal is logged instead of being returned
      */
     synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
         refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);

@@ -26,13 +26,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reserves memory for new replicas. Before a shard's leader creates a replica on a node, the leader asks that node to
- * reserve the memory that the replica will need (its footprint). A reservation shrinks as the data arrives, and ends
- * when the replica is complete or gone. Thread-safe.
+ * Reserves memory for new replicas. Before a shard's leader creates a replica on a node, the leader asks the node to
+ * reserve memory for the replica. The amount is called the replica's footprint. The reservation shrinks as the data
+ * arrives, and ends when the replica is complete or has been removed. Thread-safe.
  *
- * <p>The node that is to receive a replica grants or refuses the reservation based on its current memory use. This
- * protects the node even if the placement planner worked from outdated memory reports, or was not involved in placing
- * the replica.
+ * <p>The node that is to receive a replica decides on the memory reservation itself, based on its current memory use.
+ * The node is therefore protected even if the placement planner chose the node from outdated memory reports. The node
+ * is also protected if the replica was placed without the planner.
  *
  * <pre>
  * reserve: shard i32 | restores u8 | footprint as in {@link MemoryReport}
@@ -46,7 +46,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     /** How long a reservation waits for its replica to be created. */
     private static final long UNUSED_NANOS = 10_000_000_000L;
 
-    /** A replica with more committed entries left to apply is still catching up. */
+    /** A replica counts as still catching up if it has more than this number of committed entries left to apply. */
     private static final long MAX_UNAPPLIED_ENTRIES = 1_000;
 
     private record Request(int shard, boolean restores, Footprint footprint) {}
@@ -101,8 +101,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     public void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome) {
         int shard = leader.group().groupId();
         if (shard == Catalog.GROUP) {
-            // A replica of the catalog (the Raft group for cluster metadata) needs no reservation. The catalog is tiny,
-            // and no lost replica of a shard can be replaced without it.
+            // Always accept a replica of the catalog (the Raft group for cluster metadata), without a reservation. The
+            // catalog is tiny. Also, the cluster needs a working catalog to replace the lost replicas of any shard.
             outcome.accept(Answer.DONE);
             return;
         }
@@ -110,8 +110,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     }
 
     /**
-     * Asks a node to reserve the memory that its replica of a shard needs to grow to {@code footprint}. If the replica
-     * is already complete, the node only checks that the memory is free.
+     * Asks a node to reserve enough memory for its replica of a shard to grow to the size {@code footprint}. If the
+     * replica has already caught up, the node reserves nothing and only checks that enough memory is free.
      */
     static void request(
             ReplicaChanges.Calls calls,
@@ -130,8 +130,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
             @Override
             public void failure(RpcFailure failure) {
-                // A node of an earlier release accepts any replica and has no handler for this request. A missing
-                // handler is reported as NOT_SENT, so that failure counts as a granted reservation.
+                // Treat the failure NOT_SENT as a granted reservation. NOT_SENT is reported if the node has no handler
+                // for this request. Such a node runs an earlier release, which accepts every replica.
                 outcome.accept(
                         failure == RpcFailure.NOT_SENT
                                 ? Answer.DONE

@@ -28,7 +28,10 @@ final class MergeTarget {
     /** The answer to any part of a chunk that the target shard has already taken over. */
     static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
 
-    /** A copy with fewer parts is cheaper to repeat than to wait for. */
+    /**
+     * The number of parts from which an unfinished copy of slots is protected against replacement by another sender.
+     * For a copy with fewer parts, starting again is cheaper than waiting for the first sender.
+     */
     private static final int PROTECTED_PARTS = 8;
 
     /** The time after a copy's latest part during which no other sender may replace that copy. */
@@ -66,7 +69,8 @@ final class MergeTarget {
             } else if (decoded instanceof AbsorbSlots slots) {
                 propose(shard, command, answer, host -> check(host, slots), ABSORBED);
             } else if (decoded instanceof GiveSlots) {
-                // A former leader of the source shard has finished its copy, and this node leads the source shard.
+                // This node leads the source shard of the merge. A former leader of that shard has finished copying the
+                // slots, and now asks this node to propose that the shard give up the slots.
                 propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
             } else if (decoded instanceof DiscardCopy) {
                 propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
@@ -77,7 +81,10 @@ final class MergeTarget {
     }
 
     private interface Check {
-        /** Returns the answer to a command that need not or cannot be proposed, or null to propose the command. */
+        /**
+         * Returns null if the command should be proposed. If the command is unnecessary or impossible, returns the
+         * answer to send instead.
+         */
         @Nullable
         Answer on(ShardHost host);
     }
@@ -110,11 +117,13 @@ final class MergeTarget {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
         }
         if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
-            // The same sender has given up its earlier attempt. The slots may already be stopped, so do not wait.
+            // Both attempts are from the same Raft term, so the same sender has abandoned its earlier attempt. Accept
+            // the new attempt at once, because the source shard may already have stopped serving the slots.
             return null;
         }
-        // A former leader of the source shard continues its copy. If every new leader replaced that copy, frequent
-        // elections would keep a large chunk from ever arriving.
+        // The unfinished copy comes from a former leader of the source shard, which may still be sending. Let a copy
+        // that is well advanced continue. If every new leader restarted the copy, frequent elections would keep a large
+        // range of slots from ever arriving.
         long idleMillis = host.group().clockMillis() - copy.lastPartMillis();
         return copy.id().epoch() == id.epoch()
                         && copy.parts() >= PROTECTED_PARTS
@@ -141,14 +150,18 @@ final class MergeTarget {
     }
 
     /**
-     * Checks that a merge can move more slots to {@code shard}; {@code slots} gives the size of their data. Asks each
-     * node with a replica of the shard whether it has enough memory for that data plus the shard's own data. The answer
-     * is a refusal if a node has too little memory. A node that does not respond does not stop the merge.
+     * Checks that the nodes of {@code shard} have enough memory for the slots that a merge is about to add.
+     * {@code slots} is the size of the additional data.
+     *
+     * <p>Each node with a replica of the shard is asked whether it can hold the shard's current data plus the
+     * additional data. If any node has too little memory, the answer is a refusal. A node that does not respond does
+     * not stop the merge.
      */
     void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {
         onLeader(shard, answer, host -> {
             SlotRanges owned = host.stateMachine().ownership().slots();
-            // Each node subtracts what its replica already holds, which includes the part that has been copied.
+            // Ask each node for the total size of the shard after the merge step. The node subtracts the data that its
+            // replica already holds, including any data that the merge has already copied.
             Footprint merged = owned.isEmpty()
                     ? slots
                     : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())

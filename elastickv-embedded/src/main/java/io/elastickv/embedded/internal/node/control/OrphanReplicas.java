@@ -4,24 +4,31 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Detects replicas that keep looking for a leader although they are not members of their group.
+ * Detects replicas that are not members of their Raft group but keep looking for the group's leader.
  *
- * <p>When a leader creates a replica and sends it data, but fails before the replica's membership is committed, the
- * replica is left behind as an <em>orphan</em>. The orphan's node cannot simply delete the replica, because the node
- * does not know whether the replica became a member and the group has relied on its data.
+ * <p>An <em>orphan</em> is a replica that was created but never became a member of its Raft group. An orphan arises if
+ * a leader creates a replica and sends it data, but fails before the membership is committed.
  *
- * <p>Each added replica is created for a specific version of the Raft configuration, and cannot be added once the group
- * has reached that version (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). A node may delete
- * its replica only after it receives a committed configuration that has this version or a later one and does not
- * contain the replica.
+ * <p>A node cannot simply delete a replica that looks like an orphan. The node does not know whether the membership was
+ * committed after all. If it was, the group may have relied on the replica's data.
+ *
+ * <p>Each new replica is created for a specific version of the Raft configuration (see
+ * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). If the group reaches that version without the
+ * replica, the replica can never be added. A node may therefore delete the replica after receiving a committed
+ * configuration that meets two conditions:
+ *
+ * <ul>
+ *   <li>The configuration has the version for which the replica was created, or a later version.
+ *   <li>The configuration does not contain the replica.
+ * </ul>
  *
  * <p>All calls for one shard must be made on that shard's event loop.
  */
 final class OrphanReplicas {
 
     /**
-     * How long a non-member must look for a leader before it counts as an orphan. A replica that is merely being added
-     * or removed does not look for this long.
+     * How long a replica that is not a member of its group must look for a leader before the replica counts as left
+     * behind (an orphan). A replica that is merely being added or removed stops looking sooner.
      */
     private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
@@ -35,9 +42,11 @@ final class OrphanReplicas {
     private final Map<Orphan, Sighting> sightings = new ConcurrentHashMap<>();
 
     /**
-     * Records a report that {@code node} has an orphan, which is a replica that looks for a leader but is not a member
-     * of the group. Returns true if the reports have continued for {@link #ORPHAN_AFTER_NANOS}, and then starts
-     * measuring that time anew. Returns false once the group has excluded the orphan (see {@link #told}).
+     * Records a report that {@code node} has an orphan. An orphan is a replica that looks for a leader but is not a
+     * member of the group.
+     *
+     * <p>Returns true each time the reports about an orphan have continued for another {@link #ORPHAN_AFTER_NANOS}.
+     * After the group has excluded the orphan (see {@link #told}), always returns false.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);

@@ -63,9 +63,9 @@ final class OwnershipChanges {
     }
 
     /**
-     * Raises the shard's ownership epoch, which is the version number of its slot ownership. Afterwards, no ownership
-     * change that expects {@code expectedEpoch} can take effect. This includes changes that are still in flight or are
-     * in the log but not yet applied.
+     * Raises the shard's epoch, which is the version number of the shard's slot ownership. Afterwards, the shard
+     * rejects every ownership change that expects {@code expectedEpoch}. The rejection also covers changes that are
+     * still in flight, and changes that are in the log but not yet applied.
      */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(

@@ -68,8 +68,9 @@ public final class OwnershipProtocol {
     /**
      * A request to give slots away. See {@link io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots}.
      *
-     * @param leader the leader of the target shard {@code to}. The slots are sent there immediately, because they are
-     *     unavailable until they arrive. If the name is empty, a separate {@link Absorb} request sends the slots later
+     * @param leader the leader of the target shard {@code to}. The slots' data is sent to this leader immediately,
+     *     because the slots are unavailable until the data arrives. If {@code leader} is empty, the data is sent later,
+     *     in response to a separate {@link Absorb} request
      */
     public record Give(int shard, long expectedEpoch, long epoch, int first, int last, int to, String leader) {
 

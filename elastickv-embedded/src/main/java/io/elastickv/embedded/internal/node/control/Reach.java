@@ -9,15 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members that a node is connected to. When a node answers the request {@link RpcMethods#SURVIVING_REPLICAS}, it
- * appends this record to the answer. If the requesting node runs an earlier release, it ignores the appended bytes.
+ * The members that a node is connected to. A node appends this record to its answer to the request
+ * {@link RpcMethods#SURVIVING_REPLICAS}. A requesting node that runs an earlier release ignores the appended record.
  *
  * <pre>
  * settled u8 | count u16, each: name | count u16, each: name
  * </pre>
  *
- * @param settled whether the node has taken part for long enough to have connected to every member that is up
- * @param withData the members that are connected with the data directory that the cluster knows
+ * @param settled whether the node has been running in the cluster long enough to have connected to every member that is
+ *     up
+ * @param withData the connected members that still use the data directory that the cluster has recorded for them
  * @param unidentified the members that are connected but have not said which data directory they have
  */
 public record Reach(boolean settled, List<String> withData, List<String> unidentified) {

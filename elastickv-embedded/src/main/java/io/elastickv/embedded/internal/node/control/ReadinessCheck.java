@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReadinessCheck {
 
     /**
-     * The maximum duration of a check. It is longer than the heartbeat interval, and longer than a healthy follower
-     * needs to catch up with its leader.
+     * The maximum duration of a readiness check. The duration exceeds the heartbeat interval. It also exceeds the time
+     * that a healthy follower needs to catch up with the leader.
      */
     private static final long MAX_CHECK_NANOS = 2_000_000_000L;
 
@@ -43,14 +43,17 @@ public final class ReadinessCheck {
     private static final long PAUSE_MILLIS = 20;
 
     private final String self;
-    /** Creates a tracker for each group, given whether the node is storage-less. Empty until the cluster has formed. */
+    /**
+     * Creates a health tracker for each Raft group. The function's argument is true if the checked node stores no data.
+     * The function returns an empty map until the cluster has formed.
+     */
     private final Function<Boolean, Map<Integer, GroupHealth>> trackers;
 
     private final Router router;
     private final ControlClient control;
     /**
-     * The groups for which this node had a complete replica, or needed no replica, when the group's leader last
-     * responded.
+     * The Raft groups for which this node passed the check when the group's leader last responded. The node passes if
+     * its replica has caught up, or if the node needs no replica of the group.
      */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
@@ -111,10 +114,12 @@ public final class ReadinessCheck {
     /**
      * Returns the reason why {@code node} lacks a complete replica of the group, or null if nothing is missing.
      *
-     * <p>If {@code node} is the local node and no leader of the group responds, a replica that was complete (had caught
-     * up with the leader) in the previous check still counts as complete. A running node does not lose data, so this is
-     * safe. Without this rule, the failure of a leader's node would make all other nodes report that they are not
-     * ready, and a load balancer would stop using them.
+     * <p>If the group's leader does not respond, the local node relies on the result of the previous check. A local
+     * replica that had caught up then still counts as caught up. The assumption is safe, because a running node does
+     * not lose data.
+     *
+     * <p>Without the fallback to the previous check, the failure of one leader's node would make all other nodes report
+     * that they are not ready. A load balancer would then stop using the healthy nodes.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);

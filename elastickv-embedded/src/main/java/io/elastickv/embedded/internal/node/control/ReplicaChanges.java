@@ -38,17 +38,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of the groups that this node leads, one step at a time. No progress is stored between steps.
- * {@link ChangePlanner} derives each step from the group's configuration, so a step that is interrupted by a leader
- * change, a lost message or a crash is simply repeated. Thread-safe and non-blocking.
+ * Changes the members of the Raft groups that this node leads, one step at a time. Thread-safe and non-blocking.
+ *
+ * <p>This class stores no progress between steps. Instead, {@link ChangePlanner} derives each step from the group's
+ * current configuration. If a leader change, a lost message or a crash interrupts a step, the step is simply repeated.
  */
 public final class ReplicaChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
     private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
     /**
-     * Only one in this many calls of {@link #repair} looks for group members whose node has not created their replica
-     * after a split. The check is infrequent because the node may be about to create the replica on its own.
+     * The number of calls of {@link #repair} between two checks for missing replicas. A replica is missing if a group
+     * member's node has not created the replica after a split. The check is infrequent, because the node may be about
+     * to create the replica without being asked.
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
@@ -64,7 +66,8 @@ public final class ReplicaChanges {
         Admission UNLIMITED = (leader, node, restores, outcome) -> outcome.accept(Answer.DONE);
 
         /**
-         * Asks {@code node} to admit a copy of {@code leader}. Must not block.
+         * Asks {@code node} to accept a new replica of the shard whose leading replica is {@code leader}. Must not
+         * block.
          *
          * @param restores whether the node is already a member of the group and has lost its data
          * @param outcome called once, on any thread
@@ -356,8 +359,8 @@ public final class ReplicaChanges {
                     if (made.made()) {
                         ReplicaKey key = ReplicaKey.parse(made.text());
                         // Add the replica as a learner right away, before any other membership change. The replica was
-                        // created for the next version of the configuration, and cannot be added if another change
-                        // takes that version.
+                        // created for the next version number of the Raft configuration. If another change uses that
+                        // number first, the replica can no longer be added.
                         onLoop(host, () -> {
                             making.remove(shard);
                             join(host, make.node(), nodeId, key);
@@ -394,9 +397,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node was asked to create a replica, but answered with the ID (a ReplicaKey) of an old replica that it
-            // still holds. The old replica may have been a member of the group before and must not be added again. The
-            // node deletes it after receiving the group's current configuration.
+            // The node did not create a new replica, but answered with the ID (a ReplicaKey) of an old replica that the
+            // node still holds. The old replica may have been a member of the group before, so it must not be added
+            // again. The node deletes the old replica after receiving the group's current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

@@ -9,15 +9,16 @@ import java.util.Map;
 import java.util.WeakHashMap;
 
 /**
- * Estimates, for each replica on this node, the most data that a new replica of the same shard would hold at any moment
- * while it catches up.
+ * Estimates the peak memory use of a new replica while the new replica catches up. There is one estimate for each shard
+ * that has a replica on this node.
  *
- * <p>A new replica loads the newest checkpoint and replays the log after it. If the log has never been compacted, the
- * replica replays the whole log. The new replica therefore passes through earlier states of the shard, which are larger
- * than the current state if data has since been deleted.
+ * <p>A new replica loads the shard's newest checkpoint and replays the log after the checkpoint. If the log has never
+ * been compacted, the replica replays the whole log. The new replica therefore passes through earlier states of the
+ * shard. If data has been deleted in the meantime, those states are larger than the current state.
  *
- * <p>This class remembers the largest size that a shard reaches during such a replay. The estimate falls when the
- * shard's next checkpoint is written, which happens soon after the shard has shrunk (ADR 0040). Thread-safe.
+ * <p>This class remembers the largest size that a shard would reach while a new replica replays the shard's log. The
+ * estimate falls when the shard writes its next checkpoint, because a replay then starts from that checkpoint. A shard
+ * that has shrunk writes a checkpoint soon (ADR 0040). Thread-safe.
  */
 final class ReplicaFootprints {
 

@@ -28,24 +28,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps that merge two neighboring shards (ADR 0016 and 0041). A merge moves slots from the shard with the
- * higher slot numbers (the source) to the shard with the lower ones (the target). Each step reads or changes one of the
- * two shards, and runs on that shard's leader. Every step is idempotent, so callers may retry. Thread-safe and
- * non-blocking.
+ * Executes the steps that merge two neighboring shards (ADR 0016 and 0041). Thread-safe and non-blocking.
+ *
+ * <p>A merge moves slots from the source shard to the target shard. The source is the shard with the higher slot
+ * numbers. Each step reads or changes one of the two shards, and runs on that shard's leader. Every step is idempotent,
+ * so callers may retry.
  */
 public final class SlotMoves {
 
     private static final Logger LOG = LoggerFactory.getLogger(SlotMoves.class);
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
-    /** The expected epoch of a command that only describes slots which were already given away. No shard has it. */
+    /**
+     * An epoch (version number of slot ownership) that no shard ever has. It serves as the expected epoch of a command
+     * that only describes slots which the shard has already given away.
+     */
     private static final long NO_EPOCH = -1;
 
     static final String GIVEN = "the slots have been given away";
 
     /**
-     * The maximum number of entries in a merge chunk before cluster version 3. The target shard then inserts a chunk
-     * with one command, which blocks its event loop for about 0.3 s at this size.
+     * The maximum number of entries that one merge step moves before cluster version 3. In those versions, the target
+     * shard inserts all entries of a step with one command. With this many entries, the command blocks the target's
+     * event loop for about 0.3 s.
      */
     private static final int MAX_WHOLE_ENTRIES = 150_000;
 
@@ -54,20 +59,22 @@ public final class SlotMoves {
      * chunk.
      *
      * @param pieceBytes the preferred amount of data in one log entry. Before cluster version 3, this is also the
-     *     preferred size of a chunk
+     *     preferred amount of data that one merge step moves
      * @param chunkBytes the preferred size of a chunk from cluster version 3 on
-     * @param mostBytes the maximum amount of data that may remain to be sent when the source shard stops serving a
-     *     chunk's slots. Before cluster version 3, the whole chunk remains, so a larger slot cannot be moved
-     * @param sessionsBytes the maximum size of the results that client sessions keep for retries. These results are
-     *     sent with every chunk
+     * @param mostBytes the maximum amount of data that may still be unsent when the source shard stops serving the
+     *     slots of a merge step. Before cluster version 3, no data is sent in advance, so a slot that is larger than
+     *     this limit cannot be moved
+     * @param sessionsBytes the maximum size of the results that the shard's client sessions keep for retries. Every
+     *     merge step sends these results along with the slots' data
      * @param commandBytes the maximum size of a log entry and of a message
      */
     public record Sizes(long pieceBytes, long chunkBytes, long mostBytes, long sessionsBytes, int commandBytes) {
 
         /**
-         * The default size limits of a merge. {@code mostBytes} is 64 MiB, which takes a few seconds to send. Cluster
-         * version 2 holds a whole chunk on the heap, so with a heap smaller than 768 MiB, {@code mostBytes} is a
-         * twelfth of the heap, but at least 16 MiB.
+         * The default size limits of a merge. {@code mostBytes} is normally 64 MiB, which takes a few seconds to send.
+         *
+         * <p>With a heap smaller than 768 MiB, {@code mostBytes} is a twelfth of the heap, but at least 16 MiB. The
+         * limit depends on the heap because cluster version 2 holds all data of a merge step on the heap.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -81,9 +88,9 @@ public final class SlotMoves {
         }
 
         /**
-         * Returns the size of one part of the data that a merge moves to another shard. The data is divided into parts
-         * if it is too large for a single log entry. Other commands can run between the parts. A part is half as large
-         * as the largest allowed command, which leaves room for the command's header fields.
+         * Returns the size of the parts into which a merge divides data that is too large for a single log entry. Other
+         * commands can run between the parts. A part is half as large as the largest allowed command, which leaves room
+         * for the command's header fields.
          */
         int partBytes() {
             return commandBytes / 2;
@@ -152,10 +159,9 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Merging is refused while the cluster still uses the formats of cluster version 1. In those formats, all
-            // slots that one merge step moves must fit into a single log entry, and measuring the slots now cannot
-            // guarantee that. Log entries that are not applied yet may add large values to the slots before they are
-            // moved.
+            // Refuse to merge under cluster version 1. In that version, all data of one merge step must fit into a
+            // single log entry. Measuring the slots now cannot guarantee that the data will fit, because log entries
+            // that are not applied yet may add large values to the slots.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -168,7 +174,8 @@ public final class SlotMoves {
                     + " bytes of results for retries, which is too much to move");
         }
         if (version.isAtLeast(ClusterVersion.THIRD)) {
-            // Every chunk carries all sessions. A chunk that is larger than the sessions keeps their share small.
+            // Every merge step also sends all client sessions of the shard. Move enough data per step that the sessions
+            // are only a small part of what is sent.
             long chunkBytes = Math.min(sizes.mostBytes(), Math.max(sizes.chunkBytes(), 2 * bytes));
             return Answer.done(Integer.toString(Math.max(first, machine.measure(chunkBytes, Long.MAX_VALUE))));
         }
@@ -184,13 +191,14 @@ public final class SlotMoves {
     }
 
     /**
-     * Makes the source shard of a merge stop owning the requested slots, and sends their data to the target shard. From
-     * cluster version 3 on, most of the data is sent before the source shard stops owning the slots. With an earlier
-     * cluster version, the request is refused if the slots have grown too large to be moved in one step.
+     * Makes the source shard of a merge give up the requested slots, and sends the slots' data to the target shard.
      *
-     * <p>The placement driver later requests the data transfer again by calling {@link #absorb}. This method completes
-     * the transfer without waiting for that call, because the slots are unavailable until their data has arrived at the
-     * target shard.
+     * <p>From cluster version 3 on, most of the data is sent before the source shard gives up the slots. With an
+     * earlier cluster version, the request is refused if the slots have grown too large for one merge step.
+     *
+     * <p>This method sends the data right away, because the slots are unavailable until their data has arrived at the
+     * target shard. The placement driver, which coordinates the merge, later requests the same transfer by calling
+     * {@link #absorb}. This method does not wait for that call.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         owners.onLeader(request.shard(), host -> give(host, request, answer), () -> answer.accept(NOT_LEADER));
@@ -234,10 +242,14 @@ public final class SlotMoves {
     }
 
     /**
-     * Returns the callback for the command with which a shard gives up slots to another shard (the target) during a
-     * merge. If the command succeeded and {@code request} names the target's leader, the callback first sends the
-     * slots' data to that leader. The callback always ends by passing the command's result to {@code answer}, even if
-     * the data could not be sent.
+     * Returns the callback for the command with which the source shard of a merge gives up slots. The callback has two
+     * steps:
+     *
+     * <ul>
+     *   <li>If the command succeeded and {@code request} names the target shard's leader, the callback sends the slots'
+     *       data to that leader.
+     *   <li>The callback passes the command's result to {@code answer}, even if the data could not be sent.
+     * </ul>
      */
     private Consumer<Answer> sending(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         return given -> {
@@ -295,8 +307,9 @@ public final class SlotMoves {
         ShardStateMachine machine = host.stateMachine();
         if (!version.isAtLeast(ClusterVersion.SECOND)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
-            // A node that has just started may not know the cluster version yet. The chunk may then be far too large
-            // to be read onto the heap.
+            // A node that has just started may still assume cluster version 1, although the merge step was sized for a
+            // later version. The slots' data may then be far too large to read onto the heap, so ask the caller to
+            // retry later.
             answer.accept(Answer.later(
                     "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
             return;

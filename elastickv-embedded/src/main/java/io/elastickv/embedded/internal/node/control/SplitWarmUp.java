@@ -46,8 +46,8 @@ public final class SplitWarmUp {
     private static final int[] CUTS = {10_923, 7_282, 4_855};
 
     /**
-     * The encoded writes that the warm-up applies. Their keys fall into only a few buckets (ranges of slots that are
-     * stored together), because each bucket needs its own off-heap map.
+     * The encoded writes that the warm-up applies. A shard stores each range of slots, called a bucket, in a separate
+     * off-heap map. The keys of these writes fall into only a few buckets, so that the warm-up needs only a few maps.
      */
     private static final List<byte[]> WRITTEN = writes();
 
@@ -100,8 +100,8 @@ public final class SplitWarmUp {
                     machine.apply(machine.appliedIndex() + 1, write); // Writes to other shards' slots are rejected.
                 }
                 try (StateCapture checkpoint = machine.beginCapture()) {
-                    // A real child shard is checkpointed immediately while writes continue, so warm up the code that
-                    // writes during a checkpoint too.
+                    // After a real split, the new shard writes a checkpoint immediately while writes continue. So also
+                    // warm up the code that applies writes during a checkpoint.
                     for (byte[] write : WRITTEN) {
                         machine.apply(machine.appliedIndex() + 1, write);
                     }

@@ -19,14 +19,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements this node's part in recovering a Raft group that has lost the majority of its replicas. The node reports
- * the state of its own replicas. On request, it restarts a group from its replica of that group.
+ * the state of its local replicas. On request, the node restarts a group from the local replica.
  *
- * <p>The replica from which a group is restarted becomes the group's only member, under a new member ID. If former
- * members return, their messages are addressed to an ID that no longer exists, and their votes are not counted.
+ * <p>When a Raft group is restarted from one replica, that replica becomes the group's only member and gets a new
+ * member ID. Former members that return later cannot interfere. They address their messages to the old member ID, which
+ * no longer exists, and their votes are not counted.
  *
- * <p>The new Raft configuration gets a version number far higher than any that the former members could have reached. A
- * node that receives both the new configuration and one from a former member therefore treats the new one as more
- * recent.
+ * <p>A restarted group's Raft configuration gets a version number far higher than any version that the former members
+ * could have reached. A node may later receive both the new configuration and an old configuration from a former
+ * member. The high version number makes the node treat the new configuration as the more recent.
  *
  * <pre>
  * left     response: count u16 | each: group i32, last term i64, last index i64, log time i64, usable u8,
@@ -51,7 +52,8 @@ public final class Survivors {
      *
      * @param millis the timestamp of the newest command that the replica has applied
      * @param usable whether the replica has a state from which the group can continue
-     * @param forgetful whether the replica may lack entries that it acknowledged, and has no leader to restore them
+     * @param forgetful whether the replica may have lost log entries that it had acknowledged, and has no leader from
+     *     which to fetch the entries again
      * @param committed the newest configuration that the replica's node knows
      */
     public record Replica(

@@ -20,7 +20,10 @@ record TargetShard(ReplicaChanges.Calls calls, int shard, String leader) {
 
     private static final long TAKE_IN_NANOS = 3_000_000_000L;
 
-    /** Longer than the time for which the target's leader waits for each of its replicas. */
+    /**
+     * The timeout for asking the target shard's leader to check the memory of its nodes. The timeout is longer than the
+     * time for which that leader waits for each node's answer.
+     */
     private static final long CHECK_MEMORY_NANOS = 8_000_000_000L;
 
     /** Returns an instance that sends its requests to the given leader of the given shard. */

@@ -12,9 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a node's copy of the catalog on disk, so that a restarted node knows the routes before it has contacted any
- * peer. The file is only a cache. If it is missing or damaged, the node starts from the cluster's initial layout and
- * receives the later changes from its peers.
+ * Stores a node's copy of the catalog (the cluster's metadata) on disk. With this file, a restarted node can route
+ * requests before contacting any peer.
+ *
+ * <p>The catalog file is only a cache. If the file is missing or damaged, the node starts from the cluster's initial
+ * layout and receives the later changes from its peers.
  *
  * <p>The file is named {@code catalog}. Its first line, {@code elastickv-catalog 1}, gives the format version. A
  * {@code cluster=} line holds the cluster ID. A {@code state=} line holds the whole catalog in Base64, as a

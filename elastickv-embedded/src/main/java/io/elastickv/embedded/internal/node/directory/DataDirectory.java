@@ -21,9 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a node's data directory that all replication engines share: the lock, the file {@code node} with the
- * node's identity, and the paths of the write-ahead log and the checkpoints. The first word of the file {@code node}
- * tells which engine owns the directory. This class is thread-safe.
+ * The part of a node's data directory that all replication engines share. Thread-safe. The shared part consists of:
+ *
+ * <ul>
+ *   <li>the lock on the directory;
+ *   <li>the file {@code node}, which holds the node's identity, and whose first word names the engine that owns the
+ *       directory;
+ *   <li>the paths of the write-ahead log and the checkpoints.
+ * </ul>
  */
 public abstract class DataDirectory implements AutoCloseable {
 
@@ -75,10 +80,12 @@ public abstract class DataDirectory implements AutoCloseable {
     private final long incarnation;
 
     /**
-     * Checks or creates the node's identity, and stores it with a higher incarnation.
+     * Reads and checks the node's identity file, or creates a new identity if there is no such file. Then saves the
+     * identity with a higher incarnation, which is a number that grows with every start of the node.
      *
      * @param format the format version of the engine's file {@code node}
-     * @param data the names of the files that exist only in a directory that has an identity
+     * @param data the names of the files that hold the node's data. If one of these files exists, the identity file
+     *     must exist too
      */
     protected DataDirectory(
             Path directory, String name, DirectoryLock lock, Engine engine, int format, List<String> data)
@@ -221,8 +228,8 @@ public abstract class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns file operations like those of {@link #files()}, for use by the write-ahead log only. The log has its own
-     * instance so that a stalled log write can be distinguished from a stalled checkpoint write.
+     * Returns file operations like {@link #files()}, but for the write-ahead log only. The log has a separate instance,
+     * so that the node can tell a stalled log write from a stalled checkpoint write.
      */
     public NodeFiles logFiles() {
         return logFiles;

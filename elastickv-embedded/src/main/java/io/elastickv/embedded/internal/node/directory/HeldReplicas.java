@@ -9,9 +9,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which replicas a data directory holds, and the {@link ReplicaKey} of each, which identifies the replica in
- * its Raft group. Also records which keys belonged to removed replicas. A removed replica must never participate again,
- * because its votes and acknowledged entries are lost. Immutable.
+ * Records which replicas a data directory holds. Each replica is listed with its {@link ReplicaKey}, which identifies
+ * the replica in its Raft group. Immutable.
+ *
+ * <p>The record also covers the keys of removed replicas. A removed replica must never take part in its group again,
+ * because the replica's votes and acknowledged log entries are lost.
  *
  * <p>In format 2, the file {@code replicas} has these lines:
  *
@@ -50,8 +52,9 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The format number that this file has if the node's log may contain commands that the first release does not
-     * support. Apart from that number, the file has the same lines as in format {@link #VERSION}.
+     * The file's format number when the node's log may contain commands that the first release does not support. The
+     * number makes the first release reject the data directory. The file's lines are the same as in format
+     * {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 
@@ -62,10 +65,12 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns the replicas that node {@code name} holds when it enters a cluster. {@code nodeId} is the ID of the
-     * node's data directory. If the node helped to form the cluster and used this same directory, it holds the replicas
-     * that {@code layout} assigns to it. Otherwise it starts without replicas, for example after a lost directory has
-     * been replaced.
+     * Returns the replicas that node {@code name} holds when the node enters a cluster. {@code nodeId} is the ID of the
+     * node's data directory.
+     *
+     * <p>If the node helped to form the cluster with this same data directory, the node holds the replicas that
+     * {@code layout} assigns to it. Any other node starts without replicas, for example a node that has replaced a lost
+     * directory.
      */
     public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
@@ -88,8 +93,8 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns whether {@code key} must not be used again for {@code shard}, because this directory has recorded the
-     * removal of a replica with the same or a higher {@link ReplicaKey#version}.
+     * Returns whether {@code key} must not be used again for a replica of {@code shard}. A key is unusable after this
+     * directory has removed a replica of the shard whose {@link ReplicaKey#version} was the same or higher.
      */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);

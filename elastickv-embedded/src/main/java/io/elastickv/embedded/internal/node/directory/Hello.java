@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the node's name
  * @param nodeId the ID of the node's data directory, or empty if the node is storage-less
- * @param storageless whether the node must be left out of cluster formation, because it stores no data or does not
- *     offer to form a cluster yet
+ * @param storageless whether the other nodes must leave this node out when they form a cluster. True if the node stores
+ *     no data, and also true if the node is not yet willing to form a cluster
  * @param address the address at which the node can be reached
  * @param shards the number of shards with which the node would form the cluster
  * @param replicationFactor the number of replicas per shard with which the node would form the cluster

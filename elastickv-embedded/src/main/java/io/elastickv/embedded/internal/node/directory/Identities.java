@@ -14,10 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maps each member to its current data directory. A member that loses its directory continues with a new one. A node
- * that learns of the new directory stores that fact durably before it tells other nodes, so the lost directory is
- * recognized and rejected if it reappears. The lost directory's data is out of date, and two directories must never
- * take turns acting as the same member.
+ * Maps each member of the cluster to its current data directory. A member that loses its directory continues with a new
+ * directory.
+ *
+ * <p>A lost data directory must be rejected if it reappears. Its data is out of date, and two directories must never
+ * take turns acting as the same member. A node that learns of a replacement directory therefore stores that fact
+ * durably before telling other nodes.
  *
  * <p>Methods that change the mapping block on a disk write and are called on the node's control thread. Thread-safe.
  */
@@ -27,8 +29,8 @@ public final class Identities {
 
     private static final int NODE_ID_DIGITS = 32;
     /**
-     * The suffix of the placeholder directory ID that {@link #abandon} gives a member whose directory it declares lost.
-     * Real directory IDs are random, so in practice they never have this suffix.
+     * The suffix of a placeholder for a directory ID. When {@link #abandon} declares a member's data directory lost,
+     * the member gets a placeholder ID. Real directory IDs are random, so in practice a real ID never has this suffix.
      */
     private static final String NONE = "0".repeat(NODE_ID_DIGITS - 8);
 
@@ -60,8 +62,8 @@ public final class Identities {
     }
 
     /**
-     * Sets the cluster's layout (its members and their data directories) when the cluster has formed or when this node
-     * rejoins it.
+     * Sets the cluster's layout, which lists the members and their data directories. Called when the cluster has
+     * formed, or when this node rejoins the cluster.
      */
     public synchronized void formed(ClusterLayout formed) {
         layout = formed;
@@ -133,9 +135,9 @@ public final class Identities {
     }
 
     /**
-     * Accepts a member's new, empty directory as the replacement of its lost directory. The member describes itself in
-     * the message {@code hello}. Its directory counts as empty if the message contains no {@link ClusterLayout}, which
-     * means that the directory has never been part of a cluster.
+     * Accepts a member's new, empty data directory as the replacement of the member's lost directory. {@code hello} is
+     * the message in which the member describes itself. The new directory counts as empty if the message contains no
+     * {@link ClusterLayout}, because the directory has then never been part of a cluster.
      *
      * @param heardOfFormer whether a node with the member's former directory is still alive, as far as this node knows
      * @return whether this call made the new directory the member's current directory

@@ -11,9 +11,11 @@ import org.slf4j.LoggerFactory;
  * Uses the marker file {@value #FILE} to record that the node was started with leader leases (ADR 0022).
  *
  * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time. The promise
- * may still be valid after the node restarts. If leases are still enabled after the restart, the replicas themselves
- * refuse to vote for long enough. If leases have been disabled, the replicas do not, so the node must wait at startup
- * until every possible promise has expired. The marker file tells the node that this wait is needed.
+ * must be kept even if the replica's node restarts.
+ *
+ * <p>If leader leases are still enabled after a restart, the replicas keep their earlier promises by refusing to vote
+ * for a while. If leases have been disabled, the replicas would vote at once. The node must then wait at startup until
+ * every possible promise has expired. The marker file tells the node that the wait is needed.
  */
 public final class LeaseMark {
 
@@ -22,19 +24,23 @@ public final class LeaseMark {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseMark.class);
 
     /**
-     * The longest time, under any settings, for which a replica may promise its leader not to vote for another
-     * candidate. A restarted node assumes that every promise from before its restart expires within this time. A later
-     * library version must therefore not make longer promises until all nodes know the longer limit.
+     * The longest possible leader lease under any settings. During a lease, a replica has promised its leader not to
+     * vote for another candidate.
+     *
+     * <p>A restarted node assumes that every leader lease from before the restart expires within this time. A later
+     * library version must therefore not grant longer leases until all nodes know the longer limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 
     private LeaseMark() {}
 
     /**
-     * Creates or deletes the marker file, which records that the node was started with leader leases. The file is
-     * created if {@code leases} is true, and deleted otherwise. Before deleting an existing file, this method blocks
-     * for {@code longestNanos}, so that the leases from before the restart expire. Call this method after locking the
-     * data directory and before the node joins the cluster.
+     * Creates or deletes the marker file, which records that the node was started with leader leases. Call this method
+     * after locking the data directory and before the node joins the cluster.
+     *
+     * <p>If {@code leases} is true, the marker file is created. If {@code leases} is false and the file exists, this
+     * method blocks for {@code longestNanos} and then deletes the file. The wait lets the leases from before the
+     * restart expire.
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */

@@ -35,7 +35,8 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
     private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
     private static final String LAYOUT = "layout";
     /**
-     * The file that names a cluster that the node has left. It exists until that cluster's data has been moved aside.
+     * The name of a file that records which cluster the node has left. The file exists until that cluster's data has
+     * been moved to a subdirectory.
      */
     private static final String LEAVING = "leaving";
 
@@ -230,9 +231,9 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
     }
 
     /**
-     * Records that the directory requires the given cluster version. A release of Elastickv that does not support that
-     * version then rejects the directory with a helpful message. Without this record, such a release would fail at the
-     * first unknown command in the log, and report only the number of the command's type.
+     * Records that the directory requires the given cluster version. An Elastickv release that does not support the
+     * version then rejects the directory with a helpful message. Without the record, the older release would fail at
+     * the first unknown command in the log, and would report only the command's type number.
      */
     public synchronized void requireVersion(int version) {
         try {

@@ -71,9 +71,12 @@ public record NodeDisk(
     }
 
     /**
-     * Rejects a loopback address for this node if the cluster has several members and no other known address is a
-     * loopback address. The known addresses are the members' stored addresses and the configured seed and join
-     * addresses. Loopback is the default, so the user has probably forgotten to set this node's address.
+     * Rejects a loopback address for this node if the other members probably cannot reach the address. Loopback is the
+     * default, so the user has probably forgotten to set this node's address.
+     *
+     * <p>A loopback address is accepted in a cluster with a single member. It is also accepted if another known address
+     * is a loopback address. The known addresses are the members' stored addresses, the configured seeds and the
+     * configured join addresses.
      */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(

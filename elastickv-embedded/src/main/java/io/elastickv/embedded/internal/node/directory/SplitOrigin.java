@@ -18,9 +18,9 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The slots and members that a shard had at the start of its log, called the shard's origin. The origin is the same for
- * all replicas and never changes. A replica that has no checkpoint (saved state) starts from the origin, and applies
- * the log to reach the shard's current slots and members.
+ * The origin of a shard, which consists of the slots and members that the shard had at the start of its log. The origin
+ * is the same for all replicas and never changes. A replica without a checkpoint (saved state) starts from the origin.
+ * It then applies the log to reach the shard's current slots and members.
  *
  * <p>In files and messages, an origin is written as {@code parent epoch first-last[,first-last...] configuration}. Each
  * {@code first-last} is a range of slots, and {@code configuration} is the group's members, encoded by

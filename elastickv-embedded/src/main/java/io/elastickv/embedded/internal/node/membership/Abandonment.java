@@ -21,16 +21,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all nodes out of a cluster that was founded by mistake. The node that founded the new cluster abandons it on
- * discovering that an older cluster already lists this node as a member (see {@link OtherClusters}).
+ * Takes all nodes out of a cluster that was founded by mistake. The mistake is detected by the node that founded the
+ * cluster, when that node discovers that it is already a member of an older cluster (see {@link OtherClusters}).
  *
- * <p>A node that leaves the mistakenly founded cluster notifies the nodes that it is connected to. Those nodes leave
- * too, and pass on the notice. Each node stops serving when it leaves. At its next start, it enters the cluster that
- * existed before the mistake.
+ * <p>A node that leaves a mistakenly founded cluster stops serving requests and notifies all connected nodes. Each
+ * notified node leaves too, and passes on the notice. When a node that has left is restarted, the node enters the older
+ * cluster that existed before the mistake.
  *
- * <p>Some members may be down or cut off when their cluster is abandoned. So that they can be notified later, each node
- * records in its data directory which clusters it has left. When a member of one of those clusters contacts the node,
- * the node tells that member to leave too. This class is thread-safe.
+ * <p>A member that is down or cut off misses the notice that its cluster was abandoned. Each node therefore records in
+ * its data directory which clusters the node has left. If a remaining member of an abandoned cluster makes contact
+ * later, the node tells that member to leave too. Thread-safe.
  *
  * <pre>
  * notice: sender's name | count u16, each: cluster id         (texts: u16 length, modified UTF-8; the answer is empty)
@@ -88,12 +88,12 @@ public final class Abandonment {
     }
 
     /**
-     * Starts periodically sending the list of clusters that this node has left to the connected nodes. A recipient that
-     * is still in one of those clusters leaves it too.
+     * Starts periodic notices to the connected nodes. Each notice lists the clusters that this node has left. A
+     * recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>The periodic notices stop when this node enters a cluster, because nodes of other clusters can then no longer
-     * connect to it. From that point on, {@link OtherClusters} notifies the remaining members of the abandoned
-     * clusters.
+     * <p>This node periodically tells connected nodes which clusters it has abandoned, but only until this node enters
+     * a cluster. After that, nodes of other clusters can no longer connect to this node. {@link OtherClusters} then
+     * takes over notifying the remaining members of the abandoned clusters.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

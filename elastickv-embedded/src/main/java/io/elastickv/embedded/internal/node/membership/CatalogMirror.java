@@ -20,12 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds this node's copy of the catalog. Every node has a copy, even a node that stores no data or has no replica of
- * the Raft group that stores the catalog.
+ * Holds this node's copy of the catalog, which is the cluster's metadata. One Raft group stores the catalog, but every
+ * node has a copy. Even nodes without a replica of that group, and nodes that store no data, have a copy.
  *
- * <p>Each change to the catalog (the cluster's metadata) creates a numbered revision. Nodes gossip the revision of
- * their copy, and a node with an older revision fetches the missing changes. A revision is published only after Raft
- * has committed it, so the copies on two nodes can differ only in how recent they are. Thread-safe.
+ * <p>Each change to the catalog (the cluster's metadata) creates a numbered revision. Nodes gossip their revision
+ * numbers, and a node with an older revision fetches the missing changes. A revision is published only after Raft has
+ * committed it. One node's copy can therefore be older than another node's copy, but can never contradict it.
+ * Thread-safe.
  *
  * <pre>
  * since:    revision i64

@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a node into a cluster: forms one with the seeds, joins an existing one, or rejoins after removal. Also answers
- * other nodes that do so. Thread-safe.
+ * Brings a node into a cluster. The node may form a cluster with the seeds (the configured initial members), join an
+ * existing cluster, or rejoin a cluster that has removed the node. This class also answers the requests of other nodes
+ * that are entering a cluster. Thread-safe.
  */
 public final class ClusterEntry {
 
@@ -107,13 +108,18 @@ public final class ClusterEntry {
     }
 
     /**
-     * Starts to bring the node into a cluster. Depending on the configuration, the node joins an existing cluster at
-     * given addresses, searches for a cluster by discovery, or founds a cluster alone. It can also form a cluster
-     * together with the seeds, which are the configured initial members.
+     * Starts to bring the node into a cluster. Depending on the configuration, the node does one of the following:
      *
-     * <p>If the node is configured to found a cluster alone, this method blocks until the new cluster exists. It stops
-     * waiting early if the node finds an existing cluster of which it is or was a member. The callbacks {@code entered}
-     * and {@code refused} run on the node's control thread.
+     * <ul>
+     *   <li>It joins an existing cluster at given addresses.
+     *   <li>It searches for a cluster among the addresses that a discovery function returns.
+     *   <li>It founds a cluster alone.
+     *   <li>It forms a cluster together with the seeds, which are the configured initial members.
+     * </ul>
+     *
+     * <p>If the node is configured to found a cluster alone, this method blocks until the new cluster exists. The
+     * method returns earlier if the node finds an existing cluster that knows the node as a current or former member.
+     * The callbacks {@code entered} and {@code refused} run on the node's control thread.
      */
     public void enter(Consumer<ClusterLayout> entered, Consumer<String> refused) {
         if (!contacts.join().isEmpty()) {
@@ -144,9 +150,11 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses. If a
-     * node at any other address is contacting this node, the result is marked as incomplete. Such a contact suggests
-     * that discovery is out of date and may have missed a cluster of which this node is already a member.
+     * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses.
+     *
+     * <p>If a node from an unlisted address is contacting this node, the returned list is marked as incomplete. The
+     * contact suggests that the discovery is out of date. The discovery may then have missed a cluster of which this
+     * node is already a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -256,8 +264,8 @@ public final class ClusterEntry {
     }
 
     /**
-     * Rejoins the cluster after the cluster has removed this node. The node uses the same path for its data directory,
-     * but the directory's contents are replaced.
+     * Asks to join the cluster again after the cluster has removed this node. The node's data directory stays at the
+     * same path, but the directory's contents are replaced.
      */
     public void rejoin() {
         ClusterLayout known = Objects.requireNonNull(membership.layout());
@@ -300,9 +308,9 @@ public final class ClusterEntry {
      * Returns a function that supplies peer addresses to a node that is already a member. If the configuration has a
      * discovery function, returns that function.
      *
-     * <p>Without a discovery function, the returned function supplies the configured seed and join addresses, except
-     * those of the members in {@code known}. The remaining addresses are worth trying, because a member may have moved
-     * to one of them or may have several addresses. If no address remains, this method returns null.
+     * <p>If the configuration has no discovery function, the returned function supplies the configured seed and join
+     * addresses. The addresses of the members in {@code known} are left out. If no address remains, this method returns
+     * null. The remaining addresses are worth trying, because a member may have moved or may have several addresses.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {
@@ -323,7 +331,10 @@ public final class ClusterEntry {
         return withRefusals(waitsFor());
     }
 
-    /** Appends recently refused connections to the description of a problem, because they may be its cause. */
+    /**
+     * Appends a list of recently refused connections to the description of a problem, because the refusals may have
+     * caused the problem.
+     */
     public String withRefusals(String problem) {
         return Stream.concat(Stream.of(problem), channel.refusals().stream().limit(MAX_REFUSALS))
                 .collect(Collectors.joining("; "));

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * Searches for a cluster among the nodes that the discovery returns.
  *
  * <p>If none of the discovered nodes is in a cluster, the node that is configured as the founder creates a new cluster.
- * The founder first waits until every discovered node has responded. The reason is that the founder may have lost its
- * data, while a silent node still holds the data of the existing cluster.
+ * The founder first waits until every discovered node has responded. Without the wait, a founder that has lost its data
+ * could create a second cluster while a silent node still holds the existing cluster's data.
  *
  * <p>The result of the search is reported once. Thread-safe.
  */
@@ -101,8 +101,9 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // If another node has this node's name, ignore its answer that it is in no cluster. The founder of
-                    // a new cluster is configured by name, so both nodes could otherwise create a cluster.
+                    // Another node may have the same name as this node. Do not count such a node's answer that it is in
+                    // no cluster. The founder of a new cluster is configured by name, so both nodes could otherwise
+                    // consider themselves the founder and create two clusters.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

@@ -31,26 +31,35 @@ import org.slf4j.LoggerFactory;
  * Forms a cluster from the seeds (the configured initial members), or finds the cluster to which the seeds already
  * belong.
  *
- * <p>As in etcd, the initial members of a cluster are fixed in advance. All of them have the same seed list, which
- * contains their addresses. Each member exchanges hellos (messages that describe the sender) with the others until all
- * have responded. From these hellos alone, every member computes the same <em>layout</em>: the members, the number of
- * shards and the replication factor. Each member saves the layout to disk before it participates in the cluster.
+ * <p>As in etcd, the initial members of a cluster are fixed in advance. Every initial member is configured with the
+ * same seed list, which contains the addresses of all initial members. The cluster forms in three steps:
  *
- * <p>The layout (the cluster's description of its members) records each member's data directory. A member that has lost
- * its data and returns with an empty directory receives the layout from the other members, but must wait until they
- * accept the new directory. The member then participates without its former replicas. Recreating those replicas empty
- * would be unsafe, because they would vote as if they still had their logs.
+ * <ul>
+ *   <li>Each member exchanges hellos (messages that describe the sender) with the other members until all have
+ *       responded.
+ *   <li>From the hellos alone, every member computes the same <em>layout</em>: the members, the number of shards and
+ *       the replication factor.
+ *   <li>Each member saves the layout to disk before participating in the cluster.
+ * </ul>
  *
- * <p>A node with an empty directory may have lost its data and still be a member of an existing cluster. Asking its
- * seeds (the configured initial members) does not always reveal this, because the members that know the node may all
- * have joined later and not be seeds. Those members keep trying to contact the node at its old address, so the node
- * waits briefly for such a contact before it offers to form a new cluster. The node makes no offer while another node
- * reports it as a current or former member of an existing cluster.
+ * <p>The cluster records which data directory each member uses. A member that returns with an empty directory receives
+ * that record from the other members, but must wait until they accept the new directory.
  *
- * <p>If the initial members were started with conflicting settings, they log the conflict and wait instead of failing,
- * because one member's mistake must not stop the others. When the misconfigured member restarts with corrected
- * settings, it sends the others a new hello (the message that describes its settings). The new hello replaces the
- * earlier one, and the cluster can form.
+ * <p>A member that has lost its data directory participates without its former replicas. Recreating the replicas empty
+ * would be unsafe, because the empty replicas would vote as if they still had their logs.
+ *
+ * <p>A node with an empty data directory may be a member of an existing cluster that has merely lost its data. Such a
+ * node must not form a new cluster. Asking the seeds (the configured initial members) is not enough, because the node
+ * may be known only to members that joined later.
+ *
+ * <p>The members of an existing cluster keep trying to contact a lost node at its old address. A node with an empty
+ * directory therefore waits briefly for such a contact before offering to form a new cluster. The node makes no offer
+ * while another node reports it as a current or former member of an existing cluster.
+ *
+ * <p>If the initial members were started with conflicting settings, each member logs the conflict and waits. The
+ * members do not fail, because one member's mistake must not stop the others. When the misconfigured member restarts
+ * with corrected settings, it sends the new settings to the other members. The new settings replace the old settings,
+ * and the cluster can form.
  *
  * <p>Thread-safe. The outcome is reported once.
  */
@@ -59,10 +68,12 @@ final class Formation {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
 
     /**
-     * The number of calls to {@link #poll} that this node waits before it offers to form a new cluster. This node may
-     * have lost its data and still be a member of an existing cluster, and the wait gives it time to find that out. The
-     * other members try to contact this node at least every 300 ms. At most 100 ms after such a contact, this node's
-     * next poll asks the contacting member which cluster it belongs to.
+     * The number of calls to {@link #poll} that this node waits before offering to form a new cluster. The wait lets a
+     * node that has lost its data find out that it is still a member of an existing cluster.
+     *
+     * <p>A short wait is enough to hear from an existing cluster. The cluster's members try to contact this node at
+     * least every 300 ms. At most 100 ms after a contact, this node's next poll asks the contacting member which
+     * cluster the member belongs to.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -77,8 +88,8 @@ final class Formation {
 
     private final Hello self;
     /**
-     * The hello (self-description) that this node sends while it does not offer to form a cluster. It claims that this
-     * node stores no data, so that no receiver forms a cluster with this node.
+     * The hello (self-description) that this node sends while it is not willing to form a cluster. The hello claims
+     * that this node stores no data, so that no receiver forms a cluster with this node.
      */
     private final Hello guest;
 
@@ -96,17 +107,18 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of the nodes that report this node as a former or current member of their cluster. These nodes need
-     * not be in this node's seed list. The reported cluster has either removed this node, or has recorded it with a
-     * data directory other than the one that it uses now.
+     * The addresses of the nodes whose existing cluster already knows this node. Such a cluster has either removed this
+     * node, or has recorded this node with a different data directory than the current directory. The addresses need
+     * not be in this node's seed list.
      */
     private final Set<String> remembering = new TreeSet<>();
 
     private @Nullable String disagreement;
     private int polls;
     /**
-     * The nodes that are not seeds, have contacted this node, and have answered the hello request that this node then
-     * sent to them. {@code pendingCallers} holds those that have not answered yet.
+     * The nodes outside the seed list that have contacted this node and have since described themselves. This node asks
+     * every such caller for a description (a hello). The callers that have not answered yet are in
+     * {@code pendingCallers}.
      */
     private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
@@ -121,8 +133,8 @@ final class Formation {
      *     seeds
      * @param left tests whether this node has left the given cluster, which it then does not enter again
      * @param formed receives the layout, on a transport thread or within {@link #poll}
-     * @param removed receives the address of a member if this node was an initial member, has been removed, and may
-     *     join again
+     * @param removed called if the cluster has removed this node, which was an initial member and may join again. The
+     *     argument is the address of a current member
      * @param refused receives the reason why this node cannot enter the cluster
      */
     Formation(
@@ -195,13 +207,17 @@ final class Formation {
     }
 
     /**
-     * Returns the hello (the message in which this node describes itself) to send to an address. The hello describes
-     * this node truthfully in two cases. The first is that this node currently offers to form a new cluster. The second
-     * is that the receiver's cluster knows this node as a current or former member, and needs the description to
-     * recognize this node's new data directory.
+     * Returns the hello to send to an address. A hello is the message in which this node describes itself. The
+     * description is truthful in two cases:
      *
-     * <p>In all other cases, the hello claims that this node stores no data, which keeps the receiver from forming a
-     * cluster with this node.
+     * <ul>
+     *   <li>This node currently offers to form a new cluster.
+     *   <li>The receiver's cluster knows this node as a current or former member. That cluster needs the description to
+     *       recognize this node's new data directory.
+     * </ul>
+     *
+     * <p>If this node neither offers to form a cluster nor is known to the receiver's cluster, the hello claims that
+     * this node stores no data. The claim keeps the receiver from forming a cluster with this node.
      */
     private synchronized Hello helloTo(PeerAddress address) {
         return isOffering() || remembering.contains(address.toString()) ? self : guest;
@@ -354,9 +370,9 @@ final class Formation {
     }
 
     /**
-     * Records that a seed (one of the configured initial members) already belongs to a cluster that does not include
-     * this node. A single such report may only mean that the seed is misconfigured. This node therefore keeps trying to
-     * form or join a cluster until a majority of the seeds have made such a report.
+     * Records that a seed (a configured initial member) already belongs to a cluster that does not include this node.
+     * One such report may only mean that the seed is misconfigured. This node therefore gives up on forming or joining
+     * a cluster only after a majority of the seeds have made such a report.
      */
     private void rejectedBy(PeerAddress seed, String why) {
         boolean most;

@@ -28,9 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges status messages between nodes. A status contains the node's attributes, the identities of data directories,
- * and the leaders and members of shards. Nodes without a replica of a shard need this information for routing. The
- * routing information is only a hint, because the node that receives a request checks its own state to decide whether
- * it can serve the request. Thread-safe.
+ * and the leaders and members of shards. Thread-safe.
+ *
+ * <p>A node without a replica of a shard uses the status messages to route requests to the shard. The routing
+ * information is only a hint. The node that receives a request checks its own state to decide whether it can serve the
+ * request.
  */
 public final class Gossip {
 
@@ -83,8 +85,8 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // The sender has the same node name as another process. This node's periodic status messages go to that
-                // other process, so always send the full status in the response.
+                // Two processes use the sender's node name, and this node's periodic status messages go to the other
+                // process. The sender receives no periodic status, so always put the full status into the response.
                 responder.reply(own().encode());
                 return;
             }
@@ -150,8 +152,13 @@ public final class Gossip {
     }
 
     /**
-     * Returns the response to another node's status. If the sender knows an older catalog revision, or has a different
-     * list of replaced data directories, the response is this node's status. Otherwise the response is empty.
+     * Returns the response to another node's status. The response is normally empty, but is this node's own status in
+     * two cases:
+     *
+     * <ul>
+     *   <li>The sender knows an older revision of the catalog (the cluster's metadata).
+     *   <li>The sender has a different list of replaced data directories.
+     * </ul>
      */
     private byte[] answer(NodeStatus status) {
         boolean knowsAll = status.replacements().equals(successions())
@@ -189,7 +196,8 @@ public final class Gossip {
                         && shard.term() >= route.term()
                         && !shards.containsKey(id)
                         && route.forget(from)) {
-                    // Report the loss of the leader now, because a new leader may never be elected.
+                    // Tell the listener now that the shard has no leader. Do not wait for the next leader, because the
+                    // shard may never elect one.
                     listener.leaderChanged(id, route.term(), null);
                 }
             }

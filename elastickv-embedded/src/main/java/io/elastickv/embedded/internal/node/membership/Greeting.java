@@ -9,10 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Responds to the hello requests of nodes that are looking for their cluster.
  *
- * <p>If this node has ever been a member of a cluster, every response names that cluster. This holds even right after a
- * restart, while the node is still recovering its replicas. If a response named no cluster, members that have lost
- * their data directories would take this node for a new node, and would form an empty cluster in place of the existing
- * one. Thread-safe.
+ * <p>If this node has ever been a member of a cluster, every response names that cluster. The rule applies even right
+ * after a restart, while the node is still recovering its replicas. Thread-safe.
+ *
+ * <p>A member's response must never omit the cluster. Members that have lost their data directories would take the
+ * responding node for a new node. They would then form an empty cluster in place of the existing cluster.
  */
 final class Greeting {
 
@@ -57,12 +58,12 @@ final class Greeting {
     }
 
     /**
-     * Records that this node is joining a cluster, so that its {@link Hello} messages describe it as a node that stores
-     * data.
+     * Records that this node is joining a cluster. From then on, the node's {@link Hello} messages state that the node
+     * stores data.
      *
-     * <p>Before this call, a node without a cluster may claim to store no data, which keeps other nodes from forming a
-     * cluster with it. A joining node must drop that claim, because the nodes that it contacts may have no cluster yet
-     * and may be waiting for this node to form one.
+     * <p>Before this call, a node without a cluster may claim to store no data. The claim keeps other nodes from
+     * forming a cluster with the node. A joining node must drop the claim, because the contacted nodes may have no
+     * cluster yet. They may need the joining node in order to form their cluster.
      */
     void joins() {
         joins = true;

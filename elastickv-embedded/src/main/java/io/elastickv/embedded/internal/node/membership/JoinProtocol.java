@@ -31,7 +31,8 @@ public final class JoinProtocol {
     /**
      * A request to join a cluster.
      *
-     * @param discovers whether the node uses a discovery, in which case its address does not identify it
+     * @param discovers whether the node finds its peers through a discovery function. If so, the cluster cannot
+     *     identify the node by its address
      */
     public record Join(String name, String nodeId, PeerAddress address, String zone, int version, boolean discovers) {
 

@@ -15,13 +15,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The view of the node
- * that asks is not enough, because that node may itself be cut off.
+ * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The node that received
+ * the operator's request cannot decide alone, because that node may itself be cut off from the network.
  *
  * <p>A surviving node that supports only cluster version 2 (an older feature level) cannot report which members it is
- * connected to. For such a node, this class uses the node's status message, which shows for which Raft groups the node
- * knows a leader. A group that would have no majority without the supposedly lost nodes should have no leader. If the
- * surviving node knows a leader of such a group, at least one of those nodes is not lost.
+ * connected to. For such a node, this class uses the node's status message instead. The message shows for which Raft
+ * groups the node knows a leader.
+ *
+ * <p>A known leader can disprove the claim that certain nodes are lost. Suppose that a Raft group has no majority
+ * without those nodes. If the nodes were really lost, the group could have no leader. So if a surviving node knows a
+ * leader of the group, at least one of the nodes is not lost.
  */
 final class LossWitnesses {
 
@@ -89,9 +92,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // A node's status message lists only the Raft groups that the node leads and those for which it knows
-                // no leader. So if the node has a replica of a group and does not list that group, the node knows that
-                // another node leads the group.
+                // A node's status message lists two kinds of Raft groups: groups that the node leads, and groups for
+                // which the node knows no leader. Suppose that the node has a replica of a group but does not list the
+                // group. Then the node must know that another node leads the group.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * Coordinates the recovery from a lost majority. For each affected group, this class finds the most complete surviving
  * replica and restarts the group from that replica. Only an operator starts a recovery. Thread-safe; the methods block.
  *
- * <p>A group's majority counts as lost only after every node of the cluster has either responded or been declared lost
- * by the operator. A node that has not responded might host the group, because the group might have moved there without
- * the knowledge of its old replicas.
+ * <p>A group's majority counts as lost only after every node of the cluster is accounted for. Each node must either
+ * respond or be declared lost by the operator. Any silent node might host the group, because the group might have moved
+ * to that node without the knowledge of the old replicas.
  */
 public final class LostMajorities {
 
@@ -51,7 +51,10 @@ public final class LostMajorities {
     /** The time allowed for the other surviving nodes to notice a member's death after this node has noticed it. */
     private static final long DETECTION_LAG_NANOS = 3_000_000_000L;
 
-    /** A group without a majority, with its newest configuration and its most complete surviving replica. */
+    /**
+     * A Raft group that has lost its majority. The record holds the group's newest configuration and the most complete
+     * surviving replica.
+     */
     private record Group(
             int id,
             Configuration members,
@@ -138,8 +141,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // A voter whose node is unknown to this node counts as lost, even though the operator has not declared
-                // it lost. The surviving nodes must confirm that loss too.
+                // If this node does not know a voter's node, the voter counts as lost even though the operator has not
+                // declared it lost. The surviving nodes must confirm the loss of such a voter too.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);
@@ -255,13 +258,14 @@ public final class LostMajorities {
     }
 
     /**
-     * Returns whether a group can elect a leader, assuming that the operator accepts the loss of entries that were not
-     * synced to disk. {@code lost} is the number of voters that are gone, and {@code forgetful} is the number of
-     * remaining voters that may have lost such entries.
+     * Returns whether a group can elect a leader, assuming that the operator accepts the loss of log entries that were
+     * not synced to disk. {@code lost} is the number of voters that are gone. {@code forgetful} is the number of
+     * remaining voters that may have lost unsynced entries.
      *
-     * <p>Even if a majority of the voters remains, the group may be unable to elect a leader. This happens if the
-     * voters that lost no entries form a majority only together with voters that are gone. The remaining voters would
-     * then wait forever for those that are gone, because those may still have the missing entries.
+     * <p>A group may be unable to elect a leader even though a majority of the voters remains. Suppose that the voters
+     * with complete logs would be a majority together with the voters that are gone, but are no majority alone. The
+     * voters that are gone may then still have the missing entries, so the remaining voters would wait for them
+     * forever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;

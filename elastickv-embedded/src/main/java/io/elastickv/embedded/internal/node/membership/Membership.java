@@ -52,8 +52,8 @@ public final class Membership implements Greeting.Members {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     /**
-     * A member counts as gone if this node has received no status message from it for this long. A message from a
-     * running member arrives sooner, even just after this node has started.
+     * How long a member must send no status message before this node considers the member gone. A running member's
+     * message always arrives sooner, even just after this node has started.
      */
     private static final long GONE_MILLIS = 5_000;
 
@@ -204,8 +204,9 @@ public final class Membership implements Greeting.Members {
             then.run();
             return;
         }
-        // The sender may have a new data directory, which changes the cluster's layout. The changed layout must be
-        // saved to disk before the response includes it, so run on the control thread.
+        // Handle the request on the control thread, because a disk write may be needed. If the sender has a new data
+        // directory, the cluster's layout (its record of members and directories) changes. The changed layout must be
+        // saved to disk before the response includes it.
         threads.control(() -> {
             String live = peers.liveDirectory(hello.name());
             boolean heardOfFormer = live != null && live.equals(identities.nodeIdOf(hello.name()));
@@ -222,10 +223,16 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns whether this node is cut off: it can reach none of the cluster's initial members, and no shard has a
-     * reachable majority of replicas. All requests through this node then fail. One possible cause is that the initial
-     * members founded the cluster by mistake and have left it (see {@link Abandonment}), but could not notify this
-     * node.
+     * Returns whether this node is cut off from its cluster, in which case all requests through this node fail. The
+     * node is cut off if both of these conditions hold:
+     *
+     * <ul>
+     *   <li>The node can reach none of the cluster's initial members.
+     *   <li>No shard has a reachable majority of replicas.
+     * </ul>
+     *
+     * <p>A node can be cut off because the initial members founded the cluster by mistake and have left it (see
+     * {@link Abandonment}). If they could not notify this node, this node stays behind.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();
@@ -239,8 +246,8 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Takes another node's list of the members whose lost data directories were replaced by new ones, and merges it
-     * into this node's list. The two lists may overlap.
+     * Merges another node's list of directory replacements into this node's list. Each element records that a member
+     * replaced its lost data directory with a new directory. The two lists may overlap.
      */
     void successions(List<DirectoryReplacement> successions) {
         threads.control(() -> {
@@ -373,9 +380,11 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Forgets the member lists of shards that no longer exist because they were merged into other shards. Otherwise the
-     * listed nodes would still appear to hold replicas and could never leave the cluster. A shard's list is forgotten
-     * only once this node has no replica of the shard and no other node mentions the shard in its status messages.
+     * Forgets the member lists of shards that were merged into other shards. Otherwise the listed nodes would still
+     * appear to hold replicas, and could never leave the cluster.
+     *
+     * <p>The member list of a merged shard is forgotten only when two conditions hold. This node must have no replica
+     * of the shard, and no other node may mention the shard in its status messages.
      */
     private void forgetGone(CatalogState catalog) {
         for (int group : catalog.orphans(members.all().keySet())) {
@@ -387,8 +396,13 @@ public final class Membership implements Greeting.Members {
     }
 
     /**
-     * Returns null if this node is fully operational, and otherwise the reason. There are two possible reasons: a shard
-     * has no known leader, or this node has lost its data directory and is still rebuilding its replicas.
+     * Returns the reason why this node is not fully operational, or null if the node is fully operational. There are
+     * two possible reasons:
+     *
+     * <ul>
+     *   <li>A shard has no known leader.
+     *   <li>This node has lost its data directory and is still rebuilding its replicas.
+     * </ul>
      *
      * @param shards the shards as this node sees them
      * @param revision this node's catalog revision

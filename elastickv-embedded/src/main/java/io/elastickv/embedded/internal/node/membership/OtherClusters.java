@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this node has founded a new cluster although it belongs to an existing one. This happens when the node
- * loses its data directory and restarts while none of the members that remember it is running.
+ * Detects that this node has founded a new cluster although the node belongs to an existing cluster. The mistake
+ * happens if the node loses its data directory and restarts while all members that know the node are down.
  *
  * <p>The node leaves the new cluster if both of these conditions hold:
  *
@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *       serving requests again.
  * </ul>
  *
- * <p>Without the check of the old cluster, one node of a defunct cluster that someone forgot to stop could make this
- * node abandon the new cluster.
+ * <p>The node leaves its new cluster only if the old cluster is listed by the discovery or is serving requests. Without
+ * this condition, a single forgotten node of a defunct cluster could make this node abandon the new cluster.
  */
 public final class OtherClusters {
 
@@ -133,14 +133,20 @@ public final class OtherClusters {
     }
 
     /**
-     * Queries {@code stranger}, a node of another cluster, to find out whether this node should return to that cluster.
-     * Returns the stranger's description of itself if so, and null otherwise.
+     * Asks {@code stranger}, a node of another cluster, whether this node should return to that cluster. If this node
+     * should return, the result is the stranger's description of itself. Otherwise the result is null.
      *
-     * <p>This node should return only if the other cluster lists it as a member. In addition, the other cluster must be
-     * serving requests, or this node's discovery (its source of peer addresses) must list {@code stranger}.
+     * <p>This node should return to the other cluster only if both of these conditions hold:
      *
-     * <p>Nodes drop messages from members of other clusters, so the request is sent through a temporary channel that
-     * belongs to no cluster. If this node has left the stranger's cluster, the stranger is notified of that.
+     * <ul>
+     *   <li>The other cluster lists this node as a member.
+     *   <li>The other cluster is serving requests, or this node's discovery (its source of peer addresses) lists
+     *       {@code stranger}.
+     * </ul>
+     *
+     * <p>The request is sent through a temporary channel that belongs to no cluster, because nodes drop messages from
+     * members of other clusters. If this node has abandoned the queried node's cluster, this method also notifies the
+     * queried node of the abandonment.
      */
     private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
@@ -181,9 +187,9 @@ public final class OtherClusters {
      * Returns whether any member of the cluster {@code other} reports that it leads a Raft group, which proves that the
      * group has a majority.
      *
-     * <p>The members are queried at their recorded addresses, but a node of this node's own cluster may have taken over
-     * one of those addresses. An answer therefore counts only if it carries the data directory id of a member of
-     * {@code other}.
+     * <p>The members of {@code other} are queried at their recorded addresses. However, a node of this node's own
+     * cluster may have taken over such an address. An answer therefore counts only if it carries the data directory ID
+     * of a member of {@code other}.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {
