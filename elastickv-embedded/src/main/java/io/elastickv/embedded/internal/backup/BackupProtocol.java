@@ -22,30 +22,32 @@ import org.jspecify.annotations.Nullable;
  * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response has the
- *       same layout as the response to <i>freeze</i>. The request's argument is one of these values: the time at which
- *       the export started, in milliseconds since 1970; {@link Long#MAX_VALUE}, if the export lets all other exports go
- *       first; {@link #AWAIT_TURN}, if the export is waiting for its turn. In a <i>prepare</i> request, a node of
- *       cluster version 2 sends 0 as the export ID and as the argument. Such a node also ignores both fields in the
- *       <i>prepare</i> requests that it receives.
- *   <li><i>freeze</i> pauses the shard's writes and captures its state. The argument is the freeze timeout in
+ *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The argument is
+ *       normally the export's start time in milliseconds since 1970. The argument {@link Long#MAX_VALUE} lets all other
+ *       exports go first, and {@link #AWAIT_TURN} waits for the export's turn. The response has the same layout as the
+ *       response to <i>freeze</i>.
+ *   <li>A <i>freeze</i> request pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.
  *   <li>A <i>release</i> request resumes the shard's writes, which a <i>freeze</i> request has paused. The captured
  *       state is kept. The request is granted only if the writes stayed paused and the replica remained the leader. The
  *       response has the same layout as the response to <i>freeze</i>.
- *   <li><i>fetch</i> reads blocks. The argument is the number of the first block. The response is {@code complete u8 |
- *       total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC i32 | length i32 |
- *       payload} for each block. The totals are final only if {@code complete} is 1.
+ *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is {@code
+ *       complete u8 | total blocks i64 | total entries i64 | count i32}, followed by
+ *       {@code entries i32 | CRC i32 | length i32 | payload} for each block. The totals are final only if
+ *       {@code complete} is 1.
  *   <li>An <i>end</i> request discards the state that was captured for the export. If the request names a turn in the
  *       queue of exports instead, the request ends that turn. The response is empty.
  * </ul>
+ *
+ * <p>A node of cluster version 2 does not use the export ID and the argument of a <i>prepare</i> request. Such a node
+ * sends 0 in both fields, and ignores both fields when it receives the request.
  */
 final class BackupProtocol {
 
     /**
-     * A special block number for a fetch request that returns no blocks. The request serves only to keep the export
-     * from expiring.
+     * A special block number for a fetch request. A request with this number returns no blocks, and serves only to keep
+     * the export from expiring.
      */
     static final long NO_BLOCK = -1;
 

@@ -105,8 +105,8 @@ final class BackupReader implements AutoCloseable {
     }
 
     /**
-     * Returns the latest timestamp that any shard's log had reached when the backup was taken. Valid after
-     * {@link #read}.
+     * Returns the latest timestamp in any shard's log at the time when the backup was taken. Call this method only
+     * after {@link #read}.
      */
     long latestMillis() {
         return latestMillis;

@@ -164,7 +164,7 @@ final class CutTaker {
             if (cut != null) {
                 return cut;
             }
-            LOG.info("could not freeze all shards at the same time: {}", problem);
+            LOG.info("could not pause the writes of all shards at the same time: {}", problem);
             if (!hasCollided()) {
                 failures++;
                 freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
@@ -174,7 +174,7 @@ final class CutTaker {
             // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
             pause.millis(ThreadLocalRandom.current().nextLong(freezeMillis / 2, freezeMillis));
         }
-        throw new ExportFailedException("could not freeze all shards at the same time in " + ATTEMPTS
+        throw new ExportFailedException("could not pause the writes of all shards at the same time in " + ATTEMPTS
                 + " attempts; the last attempt failed: " + problem);
     }
 
@@ -234,7 +234,8 @@ final class CutTaker {
                     if (cut != null) {
                         cut.parts().forEach(part -> prepared.remove(new Replica(part.shard, part.node)));
                     }
-                    // The writes of a failed attempt must be resumed before the next export gets its turn.
+                    // If the attempt failed, some shards may still have their writes paused. Resume those writes before
+                    // the next export gets its turn.
                     endPrepared(export);
                     return cut;
                 }
@@ -335,7 +336,7 @@ final class CutTaker {
         if (frozen == null || !coversEverySlotOnce(frozen)) {
             return null;
         }
-        // All shards have paused their writes, so their snapshots show the cluster at this instant.
+        // The writes of all shards are paused now, so the shards' snapshots together show the cluster at this instant.
         if (askAll(leaders, RpcMethods.BACKUP_RELEASE, export, 0, CALL_NANOS) == null) {
             return null;
         }

@@ -195,7 +195,8 @@ final class Exporter {
                 block.forEachKey(count::add);
                 entries += block.entries();
             }
-            // The size of a part is known only when the leader has written all of its blocks.
+            // The total size of this shard's data is known only after the leader has prepared all blocks. Until then,
+            // report a progress of 0.
             progress.accept(last ? 1 : fetched.complete() ? (double) next / fetched.totalBlocks() : 0);
             if (last) {
                 if (next != fetched.totalBlocks() || entries != fetched.totalEntries()) {

@@ -32,8 +32,8 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
      * Copies the shard's transaction records and the entries whose keys start with {@code prefix}. Must be called on
      * the thread that applies the shard's log.
      *
-     * <p>Returns empty if there is too much to copy. Also returns empty if the prefix does not belong to a map, because
-     * this method relies on the shard's index of map keys.
+     * <p>Returns an empty optional if there is too much data to copy. The result is also empty if {@code prefix} is not
+     * the prefix of a map, because this method finds the entries through the shard's index of map keys.
      */
     public static Optional<CapturedState> of(ShardStateMachine machine, byte[] prefix) {
         if (!ReservedKeys.isOfMap(prefix)) {

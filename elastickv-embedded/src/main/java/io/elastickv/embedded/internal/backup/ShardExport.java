@@ -334,7 +334,7 @@ final class ShardExport {
             try {
                 done.close();
             } catch (IOException e) {
-                LOG.warn("export {}: could not delete the spool file", name, e);
+                LOG.warn("export {}: could not delete its temporary file", name, e);
             }
         }
     }

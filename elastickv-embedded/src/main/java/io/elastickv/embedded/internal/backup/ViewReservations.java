@@ -14,8 +14,8 @@ import java.util.Map;
  */
 final class ViewReservations {
     /**
-     * How long a reservation lasts. Well within this time, the exporting node either renews the reservation or asks the
-     * shard to pause its writes.
+     * How long an export's reservation of a shard lasts. Long before this time has passed, the exporting node either
+     * renews the reservation or asks the shard to pause its writes.
      */
     static final long RESERVED_NANOS = 2_000_000_000L;
 
@@ -58,7 +58,10 @@ final class ViewReservations {
         gapEndNanos = nowNanos + CHECKPOINT_GAP_NANOS;
     }
 
-    /** Returns whether the next view belongs to an export rather than to a checkpoint. */
+    /**
+     * Returns whether an export has reserved the shard's next copy-on-write view. If so, a checkpoint must not open
+     * that view.
+     */
     synchronized boolean isReserved(long nowNanos) {
         reservations.values().removeIf(reservation -> nowNanos - reservation.renewedNanos >= RESERVED_NANOS);
         return !reservations.isEmpty() && nowNanos - gapEndNanos >= 0;

@@ -1,11 +1,14 @@
 package io.elastickv.embedded.internal.common;
 
-/** Names Raft groups in messages. Users know a group either as a shard, whose ID is the group ID, or as the catalog. */
+/**
+ * Names Raft groups in messages. A group is either a shard or the catalog, which stores the cluster's metadata. A
+ * shard's ID is the same as its group ID.
+ */
 public final class GroupName {
 
     /**
-     * The group ID of the catalog, which stores the placement of all other groups. This ID is higher than every shard
-     * ID.
+     * The Raft group ID of the catalog. The catalog is the group that stores the cluster's metadata, including where
+     * all other groups are placed. This ID is higher than every shard ID.
      */
     public static final int CATALOG = 1 << 30;
 

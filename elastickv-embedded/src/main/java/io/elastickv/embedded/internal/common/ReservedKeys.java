@@ -83,7 +83,10 @@ public final class ReservedKeys {
         return hashTagEnd(prefix) > 0;
     }
 
-    /** Returns the length of a key up to and including the brace that closes its hash tag, or 0 if it has no tag. */
+    /**
+     * Returns the length of the key's first part, up to and including the brace that closes the key's hash tag. Returns
+     * 0 if the key has no hash tag.
+     */
     public static int hashTagEnd(byte[] key) {
         String text = new String(key, ISO_8859_1);
         int open = text.indexOf('{');

@@ -30,25 +30,25 @@ public final class RpcMethods {
     /** Asks which slots a shard owns. */
     public static final int OWNERSHIP = 8;
 
-    /** Asks the source shard of a merge how many of its slots it can move to the target shard in one step. */
+    /** Asks the source shard of a merge how many slots can be moved to the target shard in one step. */
     public static final int MERGE_MEASURE = 9;
 
     /**
-     * Asks the source shard of a merge to stop serving the slots that move next, and to set their data aside for the
-     * target shard.
+     * Asks the source shard of a merge to stop serving the slots that are moved next. The source shard sets the slots'
+     * data aside for the target shard.
      */
     public static final int MERGE_GIVE = 10;
 
     /**
-     * Asks the source shard of a merge to send the target shard the data of the slots that the source has stopped
-     * serving.
+     * Asks the source shard of a merge to send data to the target shard. The data belongs to the slots that the source
+     * shard has stopped serving.
      */
     public static final int MERGE_ABSORB = 11;
 
     /** Delivers a merge chunk to the target shard of a merge. */
     public static final int MERGE_TAKE_IN = 12;
 
-    /** Asks the source shard of a merge to delete its copy of the data that it has delivered to the target shard. */
+    /** Asks the source shard of a merge to delete the data that has already been delivered to the target shard. */
     public static final int MERGE_DROP = 13;
 
     /** Asks a node to delete its replica of a shard that no longer exists. */
@@ -102,7 +102,10 @@ public final class RpcMethods {
     /** Sends a node's memory report to the placement driver. */
     public static final int MEMORY_REPORT = 28;
 
-    /** Asks the target shard of a merge whether its nodes have enough memory for a large merge chunk. */
+    /**
+     * Asks the target shard of a merge whether the shard's nodes have enough memory for a large range of additional
+     * slots.
+     */
     public static final int MERGE_CHECK_MEMORY = 29;
 
     /** Opens a checkpoint for a snapshot transfer. */

@@ -80,8 +80,8 @@ final class GuardedFiles implements NodeFiles {
     }
 
     /**
-     * Checks after a sync that this process still owns the directory. The check is retried after an
-     * {@link OutOfMemoryError}, because the caller would mistake that error for a failed sync.
+     * Checks after a sync that this process still owns the directory. If the check throws an {@link OutOfMemoryError},
+     * the check is retried. Passing the error on would make the caller believe that the sync had failed.
      */
     private void checkSynced() throws IOException {
         while (true) {

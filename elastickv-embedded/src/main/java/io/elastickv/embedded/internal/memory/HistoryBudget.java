@@ -16,9 +16,9 @@ import io.elastickv.embedded.internal.command.LimitHistory;
  */
 public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     /**
-     * The maximum memory that stays reserved for watch history (the recent changes that shards keep for watches) when
-     * the node is full. A full node still accepts deletes. If it kept no history, every delete would force the watches
-     * to reload the current state.
+     * The maximum amount of memory that a full node still grants to watch history, which consists of the recent changes
+     * that shards keep for watches. A full node needs some history because it still accepts deletes. Without any
+     * history, every delete would force the watches to reload the current state.
      */
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 

@@ -45,7 +45,10 @@ public final class MemoryGuard {
      */
     private static final double RESUME_BELOW = 0.9;
 
-    /** The limit for data on the heap. With off-heap storage, that data is only a set of counters for each map. */
+    /**
+     * The maximum amount of stored data on the heap. With off-heap storage, the only stored data on the heap is a set
+     * of counters for each map.
+     */
     private static final long HEAP_BYTES =
             MemoryLimits.heapDataBytes(Runtime.getRuntime().maxMemory());
 

@@ -123,7 +123,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
         router.onStale(slot -> asksOthers.ask());
         this.events = new EventDispatcher(callbacks.executor());
-        // Placement measurements must not be affected when the system clock is set.
+        // The load measurements that decide where shards are placed must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
         this.peers = new Peers(config.name(), steady);
         this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
@@ -360,9 +360,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     }
 
     /**
-     * Logs that a peer has become reachable or unreachable. Uses the INFO level when a cluster member becomes
-     * unreachable or becomes reachable again. Uses DEBUG for routine events, such as a member that connects at startup
-     * or a client that comes or goes.
+     * Logs that a peer has become reachable or unreachable. The level is INFO if a cluster member becomes unreachable,
+     * or becomes reachable again. The level is DEBUG for routine events: a member that connects at startup, and a
+     * client that connects or disconnects.
      */
     private void logReachability(String peer, boolean reachable) {
         ClusterLayout layout = membership.layout();

@@ -1,6 +1,6 @@
 /**
- * Assembles the components of a node, starts and closes them in order, and exposes them through the public API. Start
- * reading at {@code EmbeddedNode}.
+ * Assembles the components of a node, and starts and closes the components in order. The public API gives access to the
+ * components. Start reading at {@code EmbeddedNode}.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node;

@@ -54,8 +54,8 @@ public final class PeerCertificates {
 
     /**
      * Returns whether the peer's certificate has the same subject, DNS names and IP addresses as this node's
-     * certificate. This recognizes a certificate that all nodes of the cluster share, even if only one of the two nodes
-     * has received its renewed version.
+     * certificate. All nodes of a cluster may share one certificate. Comparing the names recognizes the shared
+     * certificate even during a renewal, when only one of the two nodes has the new version.
      */
     private static boolean hasSameNames(X509Certificate peer, @Nullable X509Certificate own) throws IOException {
         return own != null

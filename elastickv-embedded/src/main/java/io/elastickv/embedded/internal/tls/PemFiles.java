@@ -126,8 +126,8 @@ public final class PemFiles {
                         Der.of(Der.OCTET_STRING, encoded));
         PrivateKey key =
                 KeyFactory.getInstance(certified.getAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-        // Check that the key and the certificate are a pair. They may not be while they are being renewed, because one
-        // file is replaced before the other.
+        // Check that the private key matches the certificate. During a renewal, the two may not match for a moment,
+        // because one file is replaced before the other file.
         Signature signature = Signature.getInstance(
                 switch (key.getAlgorithm()) {
                     case "RSA", "RSASSA-PSS" -> "SHA256withRSA";

@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supplies a TLS context and reloads it when its files change. The files' contents are compared, because a mounted
- * Kubernetes Secret is replaced through symbolic links and may keep its modification time. While the files are
- * unusable, the last valid context stays in use. Thread-safe.
+ * Supplies a TLS context, and reloads the context when its files change. While the files are unusable, the last valid
+ * context stays in use. Thread-safe.
+ *
+ * <p>This class detects changes by comparing the files' contents, not their modification times. A mounted Kubernetes
+ * Secret is replaced through symbolic links and may keep its modification time.
  */
 public final class ReloadingContext implements Supplier<SSLContext> {
     /** Creates a context from the files. */

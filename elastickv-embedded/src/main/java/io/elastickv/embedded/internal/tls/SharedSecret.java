@@ -20,8 +20,8 @@ import javax.net.ssl.SSLContext;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Provides TLS for nodes that share only a secret. The JDK does not support pre-shared keys, so every node derives the
- * same key pair and self-signed certificate from the secret, and trusts only that certificate (ADR 0026). Every
+ * Provides TLS for nodes that share only a secret (ADR 0026). The JDK does not support pre-shared keys. Instead, every
+ * node derives the same key pair and self-signed certificate from the secret, and trusts only that certificate. Every
  * constant in this class is part of the protocol and must not change.
  */
 public final class SharedSecret {

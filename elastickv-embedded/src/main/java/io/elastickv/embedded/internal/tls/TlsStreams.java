@@ -9,9 +9,12 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 
 /**
- * Runs a {@link TlsSession} on a blocking socket. Unlike an {@code SSLSocket}, this class never reads beyond the
- * current record, so an event loop can take over the connection. It also writes nothing when the connection closes,
- * because that write would block if the peer is paused.
+ * Runs a {@link TlsSession} on a blocking socket. This class differs from an {@code SSLSocket} in two ways:
+ *
+ * <ul>
+ *   <li>It never reads beyond the current TLS record, so an event loop can take over the connection.
+ *   <li>It writes nothing when the connection closes, because that write would block if the peer's process is paused.
+ * </ul>
  */
 public final class TlsStreams {
     private static final int HEADER_BYTES = 5;

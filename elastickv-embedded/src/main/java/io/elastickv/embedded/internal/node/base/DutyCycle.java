@@ -13,8 +13,9 @@ public final class DutyCycle {
     private static final long STRETCH_NANOS = 1_000_000;
 
     /**
-     * The maximum length of a pause. A step that took very long was probably blocked rather than busy, and a
-     * proportional pause after that step would delay the job needlessly.
+     * The maximum length of a pause. A pause is normally proportional to the preceding step of work. However, a step
+     * that took very long was probably blocked rather than busy, so an equally long pause would delay the job
+     * needlessly.
      */
     private static final long MAX_PAUSE_NANOS = 1_000_000_000;
 

@@ -68,8 +68,8 @@ public final class EventDispatcher {
     }
 
     /**
-     * Empties the event queue, and delivers the events to the listeners if {@code tell} is true. Two calls never
-     * overlap, because a call is started only by the thread that adds an event to an empty queue.
+     * Empties the event queue. If {@code tell} is true, the events are delivered to the listeners. Two calls of this
+     * method never overlap, because only the thread that adds an event to an empty queue starts a call.
      */
     private void drain(boolean tell) {
         int left;

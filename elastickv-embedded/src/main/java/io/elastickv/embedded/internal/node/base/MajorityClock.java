@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class MajorityClock implements LongSupplier {
 
     /**
-     * The maximum difference from the median at which this node's clock is still trusted. The differences between
-     * correctly set clocks and the delays of status messages are both smaller than this value.
+     * How far this node's clock may differ from the median of the members' clocks and still be trusted. The value
+     * exceeds both the normal differences between correctly set clocks and the delays of the status messages that carry
+     * the times.
      */
     private static final long TOLERANCE_MILLIS = 1_000;
 

@@ -150,8 +150,8 @@ public record NodeConfig(
     public static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     /**
-     * The default rate limit for sending snapshots: 96 MiB per second, about a tenth of the throughput of a 10-gigabit
-     * network, or of a disk or its cache.
+     * The default rate limit for sending snapshots, 96 MiB per second. That is about a tenth of the throughput of a
+     * 10-gigabit network. It is also about a tenth of the throughput of a disk or its cache.
      */
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 96L << 20;
 
@@ -159,10 +159,12 @@ public record NodeConfig(
     public record Scaling(ScalingPolicy policy, NodeProvisioner provisioner) {}
 
     /**
-     * The settings of the placement driver. Only tests use values other than {@link #DEFAULT}.
+     * The settings of the placement driver, which splits, merges and moves shards. Only tests use values other than
+     * {@link #DEFAULT}.
      *
      * @param on whether the placement driver runs; the node answers placement requests in either case
-     * @param settings the base settings, of which {@link #driverSettings} overrides some with the node's own settings
+     * @param settings the base settings; {@link #driverSettings} replaces some of them with values from the node's
+     *     configuration
      * @param store wraps the store through which the placement driver accesses the catalog
      */
     public record Driving(boolean on, DriverSettings settings, UnaryOperator<CatalogStore> store) {
@@ -170,7 +172,7 @@ public record NodeConfig(
         /** The settings of every production node. */
         public static final Driving DEFAULT = new Driving(true, DriverSettings.DEFAULT, UnaryOperator.identity());
 
-        /** The settings of a node that never changes the placement on its own initiative. */
+        /** The settings of a node that never splits, merges or moves shards on its own initiative. */
         public static final Driving OFF = new Driving(false, DriverSettings.DEFAULT, UnaryOperator.identity());
     }
 

@@ -229,8 +229,8 @@ public final class Peers {
         for (String name : connected) {
             NodeStatus status = statuses.get(name);
             if (!nodes.containsKey(name) && status != null) {
-                // This node is connected but is not in the cluster's member list. If it stores data, it has left the
-                // cluster or is about to join it.
+                // This peer is connected but is not in the cluster's member list. If the peer stores data, the peer has
+                // either left the cluster or is about to join.
                 nodes.put(name, info(name, status.address(), known == null && !status.storageless(), status));
             }
         }

@@ -22,8 +22,8 @@ import java.util.stream.LongStream;
 public final class Utilization implements DoubleSupplier {
 
     /**
-     * The period over which the utilization is averaged. The loads of shards are averaged over the same period, because
-     * the placement driver compares those loads with the utilization.
+     * The period over which the node's utilization is averaged. The loads of the shards are averaged over the same
+     * period, so that the two figures can be compared when shards are placed.
      */
     private static final double AVERAGED_NANOS = 3e9;
 

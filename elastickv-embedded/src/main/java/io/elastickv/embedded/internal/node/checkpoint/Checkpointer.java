@@ -118,8 +118,8 @@ public final class Checkpointer {
     public void request(int groupId) {
         synchronized (this) {
             if (running != null && running.groupId() == groupId) {
-                // The group's checkpoint is already being written, so no new one is queued. If that checkpoint turns
-                // out to be too old, the caller repeats its request.
+                // A checkpoint of the group is already being written, so do not queue another. If the checkpoint in
+                // progress turns out to be too old for the caller, the caller repeats its request.
                 awaited = true;
                 return;
             }
@@ -212,9 +212,9 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns whether the node's log is too large. The log is too large only if it exceeds two sizes. The first is the
-     * configured limit. The second is the total amount of log that the groups normally keep, given the sizes of their
-     * states.
+     * Returns whether the node's log is too large. The log must exceed both the configured limit and the total amount
+     * of log that the Raft groups normally keep. A group's normal amount is proportional to the size of the group's
+     * state.
      */
     private boolean logIsTooLarge(Collection<CheckpointedReplica> all) {
         long size = log.sizeBytes();

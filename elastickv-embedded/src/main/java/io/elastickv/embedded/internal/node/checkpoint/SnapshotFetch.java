@@ -106,8 +106,9 @@ final class SnapshotFetch {
     }
 
     /**
-     * Called when a new leader tells this replica to fetch a snapshot while this transfer is still running. If the
-     * snapshot being fetched reaches at least {@code newLeastIndex}, the transfer continues and serves the new request.
+     * Handles a new leader's request to fetch a snapshot while this transfer is still running. If the snapshot that is
+     * being fetched includes the log index {@code newLeastIndex}, the transfer continues and also fulfills the new
+     * request.
      *
      * @return false if the transfer has ended or its snapshot is too old
      */

@@ -138,7 +138,10 @@ final class SpaceReclaimer {
         replica.newestIndex = kept.get(0).index();
     }
 
-    /** Returns whether the replica has applied entries in the files that the log is trying to free. */
+    /**
+     * Returns whether this replica keeps the node's shared log from shrinking. That is the case if the log files that
+     * should be freed still contain entries that the replica has already applied.
+     */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
         // The replica and the log disagree about the first index while a compaction is being written. That compaction
         // may already free the files, so the replica then does not count as an obstacle.
@@ -148,8 +151,8 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Schedules a second checkpoint for a replica that could not recover from damage to its only checkpoint. Such a
-     * replica is the only voter of its group, and has no log entries from before the checkpoint.
+     * Schedules a second checkpoint as a fallback, if damage to the replica's only checkpoint would be unrecoverable.
+     * That is the case if the replica is the only voter of its group and has no log entries from before the checkpoint.
      *
      * <p>A shard that a split has just created has only one checkpoint and no earlier log. If the checkpoint were
      * damaged, the new shard could be rebuilt only from the original shard's log. That log may soon be discarded.
@@ -162,7 +165,7 @@ final class SpaceReclaimer {
     }
 
     private static boolean isOnlyVoter(ReplicaStatus status) {
-        // If the leader of a group with one voter is not known yet, this replica may be that voter.
+        // The group has one voter. If no leader is known yet, assume that this replica is the voter.
         return status.committedConfiguration().voters().size() <= 1
                 && (status.role() == Role.LEADER || status.leader() == null);
     }

@@ -51,8 +51,8 @@ final class ChangePlanner {
     record Change(MemberChange change) implements Step {}
 
     /**
-     * The result when the leader has no step to take for a requested membership change. It tells whether the change is
-     * complete, impossible or still pending.
+     * The result for a requested membership change when the leader has no step to take at the moment. The result tells
+     * whether the change is complete, impossible or still pending.
      *
      * @param done whether the change is complete
      * @param impossible whether the change can never succeed

@@ -49,8 +49,8 @@ final class ChunkSender {
     private static final long AFTER_REFUSAL_NANOS = 50_000_000L;
 
     /**
-     * The number of low bits that hold a counter in the ID of an attempt to send the data in parts. The remaining bits
-     * of the ID hold the Raft term.
+     * The number of low bits that hold a counter in the ID of an attempt to send a merge's data. The remaining bits of
+     * the ID hold the Raft term.
      */
     private static final int ATTEMPT_BITS = 24;
 
@@ -108,8 +108,9 @@ final class ChunkSender {
     }
 
     /**
-     * Returns the number of a new attempt to send a chunk. The number combines the Raft term with a counter. It is
-     * unique because a term has only one leader, and that leader increments the counter for each attempt.
+     * Returns a unique number for a new attempt to send a merge's data. The number combines the Raft term with a
+     * counter. The number is unique because a term has only one leader, and that leader increments the counter for each
+     * attempt.
      */
     long nextAttempt(long term) {
         return term << ATTEMPT_BITS | (attempts.incrementAndGet() & ((1 << ATTEMPT_BITS) - 1));

@@ -44,7 +44,10 @@ final class ChunkTransfer {
     private static final long FIRST_RETRY_NANOS = 25_000_000L;
     private static final long MAX_RETRY_NANOS = 400_000_000L;
 
-    /** The time without progress after which the transfer ends. The placement driver can then start a new transfer. */
+    /**
+     * How long the transfer may make no progress before it ends. The placement driver, which coordinates merges, can
+     * then start a new transfer.
+     */
     private static final long STALLED_NANOS = 30_000_000_000L;
 
     /**
@@ -224,7 +227,8 @@ final class ChunkTransfer {
         if (leader == null || host.group().status().role() == Role.LEADER) {
             context.owners().propose(host, command, onLoop(this::continueAfter), SlotMoves.GIVEN);
         } else {
-            // Even after a success, the transfer must wait until this replica has applied the command.
+            // Even if the leader reports that the command succeeded, the transfer must wait until the local replica has
+            // applied the command.
             target.at(shard, leader).takeIn(command, onLoop(answer -> retry(answer.text())));
         }
     }

@@ -111,7 +111,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
     /**
      * Asks a node to reserve enough memory for its replica of a shard to grow to the size {@code footprint}. If the
-     * replica has already caught up, the node reserves nothing and only checks that enough memory is free.
+     * replica has already caught up, the node only checks that enough memory is free.
      */
     static void request(
             ReplicaChanges.Calls calls,
@@ -162,8 +162,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     }
 
     /**
-     * Measures this node's free memory and the sizes of its replicas, and returns them as a report. Should be called
-     * about once a second.
+     * Returns a report of this node's free memory and of the sizes of the node's replicas. Each call takes a new
+     * measurement. Should be called about once a second.
      */
     public synchronized MemoryReport report() {
         MemoryRoom left = unreserved();

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 /** Handles the requests that the leader of a merge's target shard receives. Thread-safe and non-blocking. */
 final class MergeTarget {
 
-    /** The answer to any part of a chunk that the target shard has already taken over. */
+    /**
+     * The answer to a sender that delivers more data for slots that the target shard of the merge has already taken
+     * over.
+     */
     static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
 
     /**
@@ -34,7 +37,10 @@ final class MergeTarget {
      */
     private static final int PROTECTED_PARTS = 8;
 
-    /** The time after a copy's latest part during which no other sender may replace that copy. */
+    /**
+     * How long an unfinished copy of slots is protected after its latest part has arrived. During this time, no other
+     * sender may replace the copy with a new attempt.
+     */
     private static final long PROTECTED_MILLIS = 5_000;
 
     private static final String PART_ARRIVED = "a part of the merge chunk has arrived";

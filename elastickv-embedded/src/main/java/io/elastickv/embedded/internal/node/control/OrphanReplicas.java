@@ -32,7 +32,10 @@ final class OrphanReplicas {
      */
     private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
-    /** An orphan is reported several times per second, so it is forgotten after this time without a report. */
+    /**
+     * How long an orphan (a leftover replica that is not a member of its group) is remembered after the last report
+     * about it. An orphan that still exists is reported several times per second.
+     */
     private static final long SILENCE_NANOS = 5_000_000_000L;
 
     private record Orphan(int shard, String node) {}
@@ -62,9 +65,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the group has committed a configuration that excludes the leftover replica on {@code node}, so that
-     * the node may delete the replica. {@link #isLasting} then returns false for this replica, however long the
-     * deletion takes.
+     * Records that the group has committed a configuration without the leftover replica on {@code node}. The node may
+     * now delete the replica. From now on, {@link #isLasting} returns false for the replica, however long the deletion
+     * takes.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

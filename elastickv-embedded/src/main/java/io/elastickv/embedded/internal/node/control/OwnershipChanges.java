@@ -126,8 +126,8 @@ final class OwnershipChanges {
     }
 
     /**
-     * Returns the response to a split request that expects an outdated version (epoch) of the shard's slot ownership.
-     * The response is a success if the requested split has already happened, and a refusal otherwise.
+     * Answers a split request whose expected epoch (the version of the shard's slot ownership) is outdated. If the
+     * requested split has already happened, the answer is a success. Otherwise the answer is a refusal.
      */
     private static Answer otherEpoch(OwnershipProtocol.Split request, Ownership now) {
         boolean done = now.epoch() >= request.epoch()
@@ -165,7 +165,8 @@ final class OwnershipChanges {
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
                     // The command had no effect, because the shard's slot ownership has changed. Tell the caller to
-                    // retry. If an earlier attempt of the same request made that change, the retry reports success.
+                    // retry. An earlier attempt of the same request may have caused the change, in which case the retry
+                    // reports success.
                     answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {
                     LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The response to every request except {@code ownership} consists of a status byte and a text, like the response to
  * {@code change} in {@link ReplicaProtocol}.
  *
- * <p>A merge moves slots out of a shard in steps. The {@code measure} request asks how far the next step can reach from
- * the given first slot. On success, the text of the response is the number of the last slot that fits into the step.
+ * <p>A merge moves slots out of a shard in steps. The {@code measure} request gives a first slot, and asks how many
+ * slots the next step can move from there. On success, the response's text is the number of the last slot that fits
+ * into the step.
  */
 public final class OwnershipProtocol {
 

@@ -62,7 +62,10 @@ public final class ReadinessCheck {
         this(self, router, control, storageless -> groups(catalog.get(), storageless));
     }
 
-    /** Returns a check of a single group that has a replica, voting or not, on every node that stores data. */
+    /**
+     * Returns a readiness check for a cluster with a single Raft group. Every node that stores data has a replica of
+     * that group, as a voter or as a learner.
+     */
     public static ReadinessCheck ofOneGroup(String self, int group, Router router, ControlClient control) {
         return new ReadinessCheck(
                 self,
@@ -151,7 +154,8 @@ public final class ReadinessCheck {
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
-        // Expect a replica on every node only if the placement driver will create the missing replicas.
+        // Expect a replica on every node only if missing replicas will be created automatically (by the placement
+        // driver).
         boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()

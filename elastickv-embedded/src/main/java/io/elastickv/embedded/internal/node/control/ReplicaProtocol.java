@@ -32,7 +32,8 @@ public final class ReplicaProtocol {
     /**
      * A request to create a replica.
      *
-     * @param origin the shard's split origin, or null if the shard has existed since the cluster formed
+     * @param origin the slots and members with which a split created the shard, or null if the shard has existed since
+     *     the cluster formed
      */
     public record Make(
             int shard,

@@ -105,7 +105,7 @@ public final class SlotMoves {
     private final MergeTarget target;
     private final ChunkTransfers transfers;
     private final ChunkSender sender;
-    /** The shards for which {@link #sender} is reading or sending a merge chunk. */
+    /** The shards for which {@link #sender} is reading or sending the data of a merge step. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
     /**

@@ -42,8 +42,9 @@ public final class Survivors {
     private static final Logger LOG = LoggerFactory.getLogger(Survivors.class);
 
     /**
-     * The amount by which the configuration version is raised when a group restarts from a single replica. It exceeds
-     * the number of membership changes that the lost members could have made without the survivors' knowledge.
+     * The amount by which the Raft configuration's version is raised when a group restarts from a single replica. The
+     * lost members may have made membership changes that the survivors never saw. This amount is larger than any
+     * possible number of such changes.
      */
     private static final long VERSION_GAP = 1_000_000;
 

@@ -18,9 +18,15 @@ import org.slf4j.LoggerFactory;
  * <p>The catalog file is only a cache. If the file is missing or damaged, the node starts from the cluster's initial
  * layout and receives the later changes from its peers.
  *
- * <p>The file is named {@code catalog}. Its first line, {@code elastickv-catalog 1}, gives the format version. A
- * {@code cluster=} line holds the cluster ID. A {@code state=} line holds the whole catalog in Base64, as a
- * {@link CatalogDelta} that is applied to an empty catalog. The last line is a checksum (see {@link CheckedText}).
+ * <p>The file is named {@code catalog} and has these lines:
+ *
+ * <ul>
+ *   <li>The first line, {@code elastickv-catalog 1}, gives the format version.
+ *   <li>A {@code cluster=} line holds the cluster ID.
+ *   <li>A {@code state=} line holds the whole catalog in Base64, encoded as a {@link CatalogDelta} that is applied to
+ *       an empty catalog.
+ *   <li>The last line is a checksum (see {@link CheckedText}).
+ * </ul>
  */
 public final class CatalogFile {
 

@@ -34,8 +34,8 @@ public final class CheckedText {
      * Reads a file of the given kind and format version.
      *
      * @return the lines between the header line and the checksum line
-     * @throws IllegalStateException if the file has another version, or if it is damaged, in which case the message
-     *     ends with {@code remedy}
+     * @throws IllegalStateException if the file has another version or is damaged. For a damaged file, the message ends
+     *     with {@code remedy}
      */
     public static List<String> read(Path file, String kind, int version, String remedy) throws IOException {
         return read(file, kind, version, version, remedy);

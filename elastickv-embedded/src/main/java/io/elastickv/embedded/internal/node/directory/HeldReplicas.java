@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId the cluster ID, as 32 hexadecimal digits
  * @param nodeId the ID of the data directory
  * @param held the key of each replica, by shard
- * @param splitOrigins the split origin of each shard that was split off, by shard
- * @param removed the highest key version that must not be used again, by shard
+ * @param splitOrigins for each shard that a split created, the slots and members with which the shard started
+ * @param removed for each shard whose replica was removed, the highest {@link ReplicaKey#version} that must not be used
+ *     again
  */
 public record HeldReplicas(
         String clusterId,

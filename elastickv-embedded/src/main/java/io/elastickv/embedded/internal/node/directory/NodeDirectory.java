@@ -241,8 +241,8 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
                 saveVersion(version);
                 savedVersion = version;
             }
-            // The first release must also reject this directory. That release ignores the version file, but it does
-            // check the format of the replicas file, so save the replicas file in a newer format.
+            // The first release of Elastickv must also reject this directory, but that release ignores the version
+            // file. It does check the format number of the replicas file, so save the replicas file in a newer format.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;

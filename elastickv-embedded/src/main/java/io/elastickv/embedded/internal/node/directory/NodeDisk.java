@@ -94,8 +94,8 @@ public record NodeDisk(
     }
 
     /**
-     * Rejects the directory of a single-node cluster if the node is configured to join other nodes. The node would
-     * otherwise keep running alone while appearing to be part of their cluster.
+     * Rejects the data directory of a single-node cluster if the node is configured to join other nodes. Otherwise the
+     * node would keep running alone, while the operator believed it to be part of the other nodes' cluster.
      */
     private static void checkCluster(NodeConfig config, ClusterLayout layout) {
         boolean wasAlone = layout.initialMembers().size() == 1

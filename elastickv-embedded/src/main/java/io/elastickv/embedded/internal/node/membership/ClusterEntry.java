@@ -272,8 +272,9 @@ public final class ClusterEntry {
         join(
                 addresses(known),
                 joined -> {
-                    // The member that responded may not know yet that this node was removed, and may still list it as a
-                    // member. If the response has an older member list than the one that this node knows, try again.
+                    // The member that responded may not know yet that this node was removed, and may still list this
+                    // node as a member. So try again if the response's member list is older than the list that this
+                    // node already knows.
                     if (joined.isOlderThan(known)) {
                         threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::rejoin));
                     }
@@ -305,8 +306,8 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns a function that supplies peer addresses to a node that is already a member. If the configuration has a
-     * discovery function, returns that function.
+     * Returns a function that supplies peer addresses to a node that is already a member. If the user has configured a
+     * discovery function, the result is that function.
      *
      * <p>If the configuration has no discovery function, the returned function supplies the configured seed and join
      * addresses. The addresses of the members in {@code known} are left out. If no address remains, this method returns

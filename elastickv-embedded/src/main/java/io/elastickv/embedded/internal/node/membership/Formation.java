@@ -100,7 +100,7 @@ final class Formation {
     private final Consumer<ClusterLayout> formed;
     private final Consumer<PeerAddress> removed;
     private final Consumer<String> refused;
-    /** The latest hellos of the seeds that belong to no cluster, by seed address. */
+    /** The latest hello (self-description) of each seed node that belongs to no cluster yet, by the seed's address. */
     private final Map<String, Hello> answers = new TreeMap<>();
 
     /** The reasons why seeds that belong to a cluster do not admit this node, by seed address. */
@@ -303,8 +303,8 @@ final class Formation {
     }
 
     /**
-     * Handles the hello (self-description) of a node that is contacting this node but is not in the seed list. The
-     * hello matters only if the sender's cluster lists this node as a current or initial member.
+     * Handles the hello (self-description) of a node outside the seed list that is contacting this node. The hello
+     * matters only if the sender's cluster lists this node as a current or initial member.
      */
     private void onCallerHello(PeerAddress caller, Hello hello) {
         if (done) {

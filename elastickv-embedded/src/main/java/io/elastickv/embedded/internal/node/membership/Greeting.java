@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If this node has ever been a member of a cluster, every response names that cluster. The rule applies even right
  * after a restart, while the node is still recovering its replicas. Thread-safe.
  *
- * <p>A member's response must never omit the cluster. Members that have lost their data directories would take the
- * responding node for a new node. They would then form an empty cluster in place of the existing cluster.
+ * <p>If a member's response named no cluster, members that have lost their data directories would take the responder
+ * for a new node. Those members would then form an empty cluster in place of the existing cluster.
  */
 final class Greeting {
 

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends join requests to the given addresses in turn, until a member admits this node or the cluster refuses it.
- * Repeating a request is harmless, because a node that is already a member simply receives the layout.
+ * Sends join requests to the given addresses in turn, until the cluster admits or refuses this node. Repeating a
+ * request is harmless. If this node is already a member, the response simply describes the cluster again.
  *
  * <p>Thread-safe. The outcome is reported once.
  */

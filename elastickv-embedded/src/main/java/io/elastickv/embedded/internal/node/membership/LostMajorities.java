@@ -105,7 +105,7 @@ public final class LostMajorities {
             return losses;
         }
         losses.forEach(loss -> LOG.warn("node {}: an operator has accepted a loss of data. {}", self, loss.loss()));
-        // First declare the data directories of the lost nodes invalid, so that none of these nodes can rejoin with its
+        // First declare the data directories of the lost nodes invalid. None of the lost nodes can then rejoin with its
         // old data during the recovery.
         membership.identities().abandon(lostNodes);
         notifyPeers.run();

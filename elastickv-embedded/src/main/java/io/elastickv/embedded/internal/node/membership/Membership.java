@@ -231,8 +231,8 @@ public final class Membership implements Greeting.Members {
      *   <li>No shard has a reachable majority of replicas.
      * </ul>
      *
-     * <p>A node can be cut off because the initial members founded the cluster by mistake and have left it (see
-     * {@link Abandonment}). If they could not notify this node, this node stays behind.
+     * <p>One possible cause of being cut off is a cluster that was founded by mistake (see {@link Abandonment}). The
+     * initial members may have left that cluster without being able to notify this node.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();
@@ -355,8 +355,8 @@ public final class Membership implements Greeting.Members {
         String directoryNow = identities.nodeIdOf(self);
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
-            // Either the node is not open, or the cluster has replaced this node's data directory with another one.
-            // Change nothing, because the data in the replaced directory may still be needed.
+            // Change nothing. Either the node is not open, or the cluster has replaced this node's data directory with
+            // another directory. The data in a replaced directory may still be needed.
             return;
         }
         if (openSinceNanos == null) {

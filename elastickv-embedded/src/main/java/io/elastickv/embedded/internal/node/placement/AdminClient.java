@@ -23,8 +23,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends administrative requests to the catalog's leader, which may be this node. A request is retried until it
- * succeeds, is refused or times out, so the leader may receive it more than once. Thread-safe; the methods block.
+ * Sends administrative requests to the leader of the catalog, which is the Raft group for cluster metadata. The leader
+ * may be this node. Each request is retried until it succeeds, is refused or times out. The leader may therefore
+ * receive the same request more than once. Thread-safe; the methods block.
  */
 final class AdminClient {
 

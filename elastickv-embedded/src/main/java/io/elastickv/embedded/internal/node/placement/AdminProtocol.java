@@ -28,13 +28,14 @@ final class AdminProtocol {
     /** The kind of a request. */
     enum Kind {
         /**
-         * Admits a node. The arguments are the node's name, directory ID, address and zone, optionally followed by its
-         * highest cluster version and whether it uses discovery. The response body is the encoded catalog.
+         * Admits a node to the cluster. The required arguments are the node's name, directory ID, address and zone. Two
+         * optional arguments follow: the highest cluster version that the node supports, and whether the node uses
+         * discovery. The response body is the encoded catalog (the cluster's metadata).
          */
         JOIN(0),
         /**
-         * Drains the node named in the argument. The response body is the catalog revision that records the drain, as
-         * an i64.
+         * Drains the node named in the argument, which means moving all replicas off the node. The response body is an
+         * i64: the revision of the catalog (the cluster's metadata) that records the drain.
          */
         DRAIN(1),
         /** Sets the replication factor to the argument. */
@@ -68,8 +69,8 @@ final class AdminProtocol {
         /** Cancels the drain of the node named in the argument, if that node is draining. */
         STAY(10),
         /**
-         * Blocks or allows the upgrade of the cluster version. With the argument "true", the cluster keeps its version
-         * even if all members support a later one. The argument "false" allows the upgrade again.
+         * Blocks or allows the upgrade of the cluster version. With the argument "true", the cluster keeps its current
+         * version even if all members support a later version. The argument "false" allows the upgrade again.
          */
         HOLD_UPGRADE(11);
 

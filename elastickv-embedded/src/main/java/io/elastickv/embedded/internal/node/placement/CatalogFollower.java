@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies catalog changes to this node's member list, routes and preferred leaders, and fires the corresponding cluster
- * events. Runs on the node's control thread.
+ * Applies changes of the catalog (the cluster's metadata) to this node's member list, routes and preferred leaders.
+ * Also fires the corresponding cluster events. Runs on the node's control thread.
  */
 public final class CatalogFollower implements CatalogMirror.Listener {
 
@@ -57,8 +57,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     /**
      * Creates a follower.
      *
-     * @param released called when this node, which stores data, has been removed from the cluster. The argument is true
-     *     if the node was removed because it finished draining
+     * @param released called when the cluster has removed this node, provided that the node stores data. The argument
+     *     is true if the node was removed at the end of a drain, after all its replicas had moved away
      */
     CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
         this.self = self;
@@ -120,7 +120,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         return decisions;
     }
 
-    /** Saves the catalog if it has changed since the last call. Call it periodically and when the node closes. */
+    /**
+     * Saves the catalog (the cluster's metadata) to disk if the catalog has changed since the last call. Call this
+     * method periodically and when the node closes.
+     */
     void save(CatalogState state) {
         CatalogFile present = file;
         if (present != null && state.revision() > savedRevision) {
@@ -130,8 +133,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     }
 
     /**
-     * Returns, for the router, the slots that each shard owns and the nodes that hold its replicas. The slots come from
-     * the catalog, and the nodes come from each group's configuration.
+     * Returns the information that the request router needs about each shard: the shard's slots, and the nodes that
+     * hold the shard's replicas. The slots come from the catalog (the cluster's metadata). The nodes come from the
+     * shard's Raft configuration.
      */
     public static List<Claim> claims(CatalogState state, ShardMembers members) {
         List<Claim> claims = new ArrayList<>();
@@ -151,8 +155,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     }
 
     /**
-     * Tells the route of each shard which of the shard's keys the catalog lists as heavily read. This node then spreads
-     * the reads of these keys over all replicas of the shard, as every other node does.
+     * Passes each shard's heavily read keys, which the catalog (the cluster's metadata) lists, to the shard's route.
+     * This node then spreads the reads of these keys over all replicas of the shard. Every other node does the same.
      */
     private void relieve(CatalogState after) {
         for (CatalogShard shard : after.shards().values()) {
@@ -195,8 +199,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         peers.layout(layout);
-        // Take the members from the stored cluster layout, because after a restart it may be newer than this node's
-        // copy of the catalog.
+        // Take the members from the cluster layout that this node has stored on disk. After a restart, the stored
+        // layout may be newer than this node's copy of the catalog (the cluster's metadata).
         for (Member member : layout.members()) {
             Member known =
                     earlier == null ? null : earlier.member(member.name()).orElse(null);
@@ -216,9 +220,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // This node was removed if it is in the member list that it had saved on disk, but not in the new list.
-        // Comparing the new list with the previously received catalog could miss the removal: after a restart, even the
-        // first catalog that this node receives may no longer list it.
+        // This node was removed from the cluster if the member list saved on disk contains the node but the new member
+        // list does not. The previously received member list is unsuitable for the comparison. If the node was removed
+        // while it was down, even the first list received after the restart lacks the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

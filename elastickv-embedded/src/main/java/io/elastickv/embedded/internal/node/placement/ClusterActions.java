@@ -15,8 +15,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the placement driver's requests to the leaders of the groups. Thread-safe. Each request blocks for at most one
- * second.
+ * Sends the requests of the placement driver, which splits, merges and moves shards, to the leaders of the Raft groups.
+ * Each request blocks for at most one second. Thread-safe.
  */
 public final class ClusterActions implements Actions {
 
@@ -55,10 +55,12 @@ public final class ClusterActions implements Actions {
     /**
      * Returns the leader of a group, or null if it is unknown.
      *
-     * <p>Normally, the request router knows a shard's leader. If the router does not know the shard, this method asks
-     * the shard's replicas instead. That happens during a merge, because the router forgets a shard as soon as the
-     * shard has given away all its slots. The placement driver, which coordinates the merge, must still reach that
-     * shard to confirm the merge and to make the shard send the data of its last slots.
+     * <p>The request router normally knows a shard's leader. If the router does not know the shard at all, this method
+     * asks the shard's replicas instead.
+     *
+     * <p>During a merge, the router forgets the source shard as soon as that shard has given away all its slots. The
+     * placement driver, which coordinates the merge, must still reach the source shard afterwards. The driver has to
+     * confirm the merge and make the shard send the data of the last slots.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);
@@ -104,8 +106,9 @@ public final class ClusterActions implements Actions {
             return NO_LEADER;
         }
         if (leader.equals(node)) {
-            // The local route says that the node already leads, but the route may be outdated. Confirm it with a
-            // linearizable read on that node, which succeeds only if a majority still follows the node.
+            // According to the local route, the node is already the leader, but the route may be outdated. Confirm the
+            // leadership with a linearizable read on that node. The read succeeds only if a majority still follows the
+            // node.
             return control.ownership(leader, shard, deadline()) != null
                     ? Answer.DONE
                     : Answer.noLeader("node " + node + " has not confirmed that it is the leader");

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the placement driver the current state of the nodes and replicas, based on gossip and load reports.
- * Thread-safe.
+ * Reports the current state of the nodes and replicas to the placement driver, which splits, merges and moves shards.
+ * The state is derived from gossip and load reports. Thread-safe.
  */
 final class ClusterObservations implements Observations {
 
@@ -88,8 +88,9 @@ final class ClusterObservations implements Observations {
     }
 
     /**
-     * Adds a member's replica to {@code byNode}, which holds one replica per node. A node that lost its data directory
-     * may have two members in the group: the lost replica and its replacement. The replacement takes precedence.
+     * Adds a member's replica to {@code byNode}, which holds one replica per node. After losing its data directory, a
+     * node may have two members in the group: the lost replica and the replacement. In that case, {@code byNode} gets
+     * the replacement.
      */
     private void add(int group, Map<String, ReplicaState> byNode, String member, boolean voter) {
         String node = MemberId.node(member);
@@ -150,8 +151,8 @@ final class ClusterObservations implements Observations {
 
     @Override
     public int versionOf(Set<String> nodes) {
-        // Include the versions of connected storage-less nodes. Raising the cluster version above what such a node
-        // supports would lock the node out.
+        // Include the versions of connected nodes that store no data. If the cluster version rose above the version
+        // that such a node supports, the node could no longer connect.
         Map<String, Integer> versions = peers.versions(maxVersion);
         return versions.keySet().containsAll(nodes) ? Collections.min(versions.values()) : ClusterVersion.FIRST;
     }

@@ -39,15 +39,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the placement driver while this node leads the catalog, and handles administrative requests. Both run on one
- * dedicated thread. Thread-safe.
+ * Runs the placement driver, which splits, merges and moves shards. The driver runs only while this node leads the
+ * catalog (the Raft group for cluster metadata). This class also handles administrative requests, on the same dedicated
+ * thread as the driver. Thread-safe.
  */
 final class DriverHost implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriverHost.class);
     private static final long PASS_MILLIS = 200;
 
-    /** The pause between passes while operations run. A replica move waits for a pass about five times. */
+    /**
+     * The pause between two runs of the placement driver's loop while operations are in progress. The pause is short,
+     * because moving one replica has to wait for the next run about five times.
+     */
     private static final long BUSY_PASS_MILLIS = 50;
 
     private static final long SCALING_MILLIS = 1_000;
@@ -182,8 +186,9 @@ final class DriverHost implements AutoCloseable {
     }
 
     /**
-     * Publishes the placement driver's copy of the catalog to this node and its peers. That copy contains only
-     * committed changes, because the driver discards the copy when the outcome of a commit is unknown.
+     * Publishes the placement driver's copy of the catalog (the cluster's metadata) to this node and its peers. The
+     * copy contains only committed changes. Whenever the driver cannot tell whether a change was committed, the driver
+     * discards its copy.
      */
     private void publish() {
         CatalogState state = driver.state();
@@ -281,9 +286,10 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // The result lists the actions that the planner considered but skipped. For the catalog (the Raft group that
-        // stores the cluster's metadata), list only skipped repairs of its set of replicas. Those explain why the
-        // catalog lacks a replica, or why a node cannot leave the cluster yet.
+        // The result lists the actions that the planner considered but skipped. For the catalog (the Raft group for
+        // cluster metadata), list a skipped action only if the action would have repaired the catalog's set of
+        // replicas. A skipped repair explains why the catalog lacks a replica, or why a node cannot leave the cluster
+        // yet.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(

@@ -32,10 +32,12 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the cluster's metadata (the catalog) as keys in the catalog's Raft group. One of the keys holds the catalog's
- * revision number, and every change rewrites that key. A change is one atomic batch, which takes effect only if the
- * revision is still the one from which the change was computed. The methods block and are called on the thread that
- * executes placement operations.
+ * Stores the catalog (the cluster's metadata) as keys in a dedicated Raft group. The methods block, and are called on
+ * the thread that executes placement operations.
+ *
+ * <p>Changes to the catalog use optimistic locking. One key holds the catalog's revision number, and every change
+ * rewrites that key. A change is written as one atomic batch. The batch takes effect only if the revision has not
+ * changed since the change was computed.
  */
 public final class GroupCatalogStore implements CatalogStore {
 

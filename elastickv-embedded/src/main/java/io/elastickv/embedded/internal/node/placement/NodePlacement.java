@@ -31,9 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assembles a node's placement components: the local copy of the catalog and its listeners, the load reports, the
- * placement driver, and the handlers for join and administrative requests. The driver is active only while this node
- * leads the catalog. Thread-safe.
+ * Assembles the components with which a node takes part in placing shards. Thread-safe. The components are:
+ *
+ * <ul>
+ *   <li>the local copy of the catalog (the cluster's metadata), and its listeners;
+ *   <li>the load reports;
+ *   <li>the placement driver, which splits, merges and moves shards, and is active only while this node leads the
+ *       catalog's Raft group;
+ *   <li>the handlers for join requests and administrative requests.
+ * </ul>
  */
 public final class NodePlacement implements AutoCloseable {
 

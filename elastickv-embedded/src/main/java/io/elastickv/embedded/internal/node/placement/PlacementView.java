@@ -33,17 +33,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the placement part of the public API. Queries read this node's copy of the catalog. Changes, plans and
- * load reports are requested from the catalog's leader. This class is thread-safe. Methods that take a timeout are
- * blocking.
+ * Implements the part of the public API that concerns the placement of shards. Queries read this node's copy of the
+ * catalog (the cluster's metadata). Changes, plans and load reports are requested from the leader of the catalog's Raft
+ * group. Methods that take a timeout block. Thread-safe.
  */
 public final class PlacementView {
 
     private static final int MAX_REPLICAS = 7;
     private static final String NOT_RECEIVED = "the setting was changed, but the change has not reached this node yet";
     /**
-     * How long a call that has timed out may wait for the placement driver's plan, which is used to explain the delay
-     * in the error message.
+     * The extra time that a call may spend on its error message after the call has timed out. The call asks the
+     * placement driver for its current plan, and uses the plan to explain the delay.
      */
     private static final Duration EXPLANATION = Duration.ofSeconds(1);
 
@@ -134,9 +134,9 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // A node that has just joined may already be marked as a member while the local copy of the catalog (the
-        // cluster's metadata) has no record of it. The reason is that a catalog change updates the local member list
-        // slightly before it updates the local copy of the catalog.
+        // A node that has just joined may be marked as a member although the local copy of the catalog (the cluster's
+        // metadata) does not list the node yet. When the catalog changes, the local member list is updated slightly
+        // before the local copy of the catalog.
         boolean isNewMember = known == null && node.member() && state.revision() > 0;
         if (known == null && !isNewMember) {
             return node;
@@ -172,8 +172,8 @@ public final class PlacementView {
     }
 
     public UpgradeStatus upgradeStatus(Peers peers, int ownVersion, Duration timeout) {
-        // Wait until this node has received the current catalog. Until then, a node that has just started assumes
-        // cluster version 1, whichever version is really active.
+        // Wait until this node has received the current catalog (the cluster's metadata). Before that, a node that has
+        // just started assumes cluster version 1, even if a later version is active.
         CatalogSettings settings = await(
                 deadline(timeout),
                 state -> state.revision() > 0
@@ -212,9 +212,9 @@ public final class PlacementView {
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // Draining a node moves all its replicas away, and is finished when the catalog (the cluster's metadata) no
-        // longer lists the node. But a local copy of the catalog from before the node joined does not list the node
-        // either. So also wait until the local copy has reached the catalog revision in which the drain started.
+        // A drain moves all replicas off a node, and is finished when the catalog (the cluster's metadata) no longer
+        // lists the node. However, an outdated local copy of the catalog, from before the node joined, does not list
+        // the node either. So also wait until the local copy has reached the revision in which the drain started.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();
@@ -269,8 +269,8 @@ public final class PlacementView {
         long deadlineNanos = deadline(timeout);
         CatalogState known = catalog.get();
         CatalogShard shard = known.shards().get(left);
-        // Look up the shard whose slots follow those of the given shard, and name both shards in the request. A retry
-        // after a lost response then refers to the same pair of shards.
+        // Find the shard that owns the next higher slots, and name both shards in the merge request. If the response is
+        // lost, the retry then refers to the same two shards instead of starting a second merge.
         int right = shard == null
                 ? CatalogOperation.NO_SHARD
                 : known.shards().values().stream()

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends this node's load report to the catalog's leader once a second, and collects the reports there. Thread-safe. */
+/**
+ * Sends this node's load report once a second to the leader of the catalog, which is the Raft group for cluster
+ * metadata. On that leader, this class collects the reports of all nodes. Thread-safe.
+ */
 final class Reports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
@@ -107,8 +110,9 @@ final class Reports {
     }
 
     /**
-     * Sends the reports early if the node has gained a replica since the last call. After a split, the planner waits
-     * for the loads of both shards. Must be called by the thread that calls {@link #report}.
+     * Sends the load reports early if the node has gained a replica since the last call. Early reports matter after a
+     * split, because the placement planner waits for the loads of both resulting shards. Must be called by the thread
+     * that calls {@link #report}.
      */
     void reportIfNew(Set<Integer> groups) {
         boolean gained = !knownGroups.containsAll(groups);
@@ -135,8 +139,9 @@ final class Reports {
     }
 
     /**
-     * Discards the collected load reports when this node gains or loses the leadership of the catalog. Only the
-     * catalog's leader receives reports, so those from an earlier leadership are outdated.
+     * Discards the collected load reports when this node gains or loses the leadership of the catalog (the Raft group
+     * for cluster metadata). Only the catalog's leader receives reports, so reports from an earlier period of
+     * leadership are outdated.
      */
     void forget() {
         loadTable.clear();
@@ -172,9 +177,9 @@ final class Reports {
     }
 
     /**
-     * Returns whether the replica of {@code shard} on {@code node} has reported that it has caught up with the log,
-     * except perhaps for the newest entries. Without a report, a voter is assumed to have caught up, and a learner is
-     * not.
+     * Returns whether the replica of {@code shard} on {@code node} has caught up with the log, according to the node's
+     * latest report. A replica that lacks only the newest entries counts as caught up. If there is no report, the
+     * result is true for a voter and false for a learner.
      */
     boolean caughtUp(String node, int shard, boolean voter) {
         Boolean reported = loadTable.caughtUp(node, shard, wallMillis.getAsLong());

@@ -1,8 +1,9 @@
 /**
- * Connects a node to the subsystem that splits, merges and moves shards. The node reports its load and tracks the
- * changes to the catalog, which is the Raft group that stores the cluster's metadata. While the node leads the catalog,
- * it also runs the placement driver, which carries out the splits, merges and moves. Start reading at
- * {@code NodePlacement}.
+ * Connects a node to the subsystem that splits, merges and moves shards. Start reading at {@code NodePlacement}.
+ *
+ * <p>Every node reports its load and tracks the changes to the catalog, which is the Raft group that stores the
+ * cluster's metadata. The node that leads the catalog also runs the placement driver, which carries out the splits,
+ * merges and moves.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.placement;

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the child replica when a local shard splits, and makes the parent keep its log until the child no longer
- * needs that log for recovery. ADR 0013 describes the order of the steps. Unless stated otherwise, the methods must be
- * called by one thread at a time.
+ * Creates the local replica of the new shard (the child) when a local shard (the parent) splits. The parent must keep
+ * its log until the child no longer needs that log for recovery. ADR 0013 describes the order of the steps. Unless
+ * stated otherwise, the methods must be called by one thread at a time.
  */
 final class ChildReplicas {
 
@@ -34,7 +34,7 @@ final class ChildReplicas {
     private final Executor splitExecutor;
     private final BiConsumer<ShardHost, SplitOffs.Handed> again;
 
-    /** The children that have a running replica but are not yet in the replica list on disk. */
+    /** The newly split-off shards whose replica is running, but is not yet in the node's replica list on disk. */
     private final List<SplitOffs.Handed> unsaved = new ArrayList<>();
 
     private boolean savingFails;
@@ -46,7 +46,8 @@ final class ChildReplicas {
      * @param requireCheckpoint requests a checkpoint of a shard, unless one is already requested or in progress
      * @param splitExecutor creates the child replicas, one at a time; must run no other work, because callers wait for
      *     the children
-     * @param again reopens a failed replica from the state that its parent has handed over again
+     * @param again reopens the failed replica of a split-off shard. The replica starts from the initial state that the
+     *     parent shard has recreated by replaying the split
      */
     ChildReplicas(
             String self,
@@ -82,10 +83,12 @@ final class ChildReplicas {
      * Schedules {@code task} to run after the current entries of the shard {@code parent} have been submitted to the
      * log. Must be called on the event loop of {@code parent}.
      *
-     * <p>When a shard applies a split command, the node writes a log record that marks the split as committed. This
-     * record must reach the log after the shard's entries, including the entry with the split command. Writing the
-     * record immediately could break this order: the event loop submits entries to the log only at the end of each
-     * iteration, and may apply an entry before then.
+     * <p>When a shard applies a split command, the node writes a log record that marks the split as committed. The
+     * record must reach the log after the shard's entries, including the entry with the split command.
+     *
+     * <p>The record that marks a split as committed cannot be written immediately. The event loop submits entries to
+     * the log only at the end of each iteration, but may apply an entry earlier. A record written immediately could
+     * therefore precede the split's own entry.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
@@ -124,7 +127,8 @@ final class ChildReplicas {
                     again.accept(present, handed);
                     return;
                 }
-                // The existing replica does not need the parent's data. It has its own state, or gets a snapshot.
+                // The existing replica does not need the data from the parent shard. The replica either has a state of
+                // its own or will receive a snapshot.
                 handed.drop();
                 return;
             }
@@ -155,9 +159,9 @@ final class ChildReplicas {
             }
         });
         unsaved.add(handed);
-        // Start the child replica first and save the node's replica list afterwards, because callers are waiting for
-        // the child to get a leader. If the node crashes before the list is saved, replaying the parent's log creates
-        // the child again.
+        // Start the new shard's replica before saving the node's replica list, because callers are waiting for the new
+        // shard to get a leader. A crash before the list is saved does no harm, because replaying the parent shard's
+        // log creates the replica again.
         saveChildren();
         checkChildren();
         LOG.info(
@@ -192,9 +196,9 @@ final class ChildReplicas {
     }
 
     /**
-     * Requests a checkpoint of each replica that a split has just created. Once such a child replica has a durable
-     * checkpoint, tells the parent replica that the child no longer needs the parent's log. Must be called a few times
-     * a second.
+     * Requests a checkpoint of each replica that a split has just created (a child). Until the child has a durable
+     * checkpoint, the child's recovery depends on the log of the shard that was split (the parent). Once the checkpoint
+     * exists, this method notifies the parent. Must be called a few times a second.
      */
     void checkChildren() {
         if (!unsaved.isEmpty()) {
@@ -212,9 +216,9 @@ final class ChildReplicas {
     }
 
     /**
-     * Returns whether a shard that was created by a split is still going to get its initial state from the local
-     * replica of its parent, the shard that was split. The parent's replica passes on that state when it applies the
-     * split command in its log. {@code origin} identifies the new shard and its parent.
+     * Returns whether a new shard is still waiting for its initial state from the local replica of the parent shard.
+     * The parent is the shard whose split created the new shard. The parent's replica passes on the state when it
+     * applies the split command. {@code origin} identifies the new shard and the parent.
      */
     boolean isYetToBeSplitOff(SplitOrigin origin) {
         ShardHost parent = origin.isSplitOff() ? hosts.get(origin.parent()) : null;

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the expired keys of the shards that this node leads. Thread-safe.
  *
- * <p>Finding the expired keys is expensive: a shard stores its keys in several hash maps (buckets), and every bucket
- * that contains an expired key must be scanned. Deleting the keys is not urgent, because readers already cannot see
- * them. To limit the cost, each scan is followed by a pause that is proportional to the scan's duration.
+ * <p>Finding the expired keys is expensive. A shard stores its keys in several hash maps, and every map that contains
+ * an expired key must be scanned. Deleting the keys is not urgent, because expired keys are already invisible to
+ * readers. To limit the cost, each scan is followed by a pause that is proportional to the scan's duration.
  */
 public final class Evictor {
 
@@ -40,15 +40,16 @@ public final class Evictor {
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
     /**
-     * The factor by which the pause after a scan for expired keys is longer than the scan itself. With this factor,
+     * The length of the pause after a scan for expired keys, as a multiple of the scan's duration. With this factor,
      * scans use only 5 % of a processor. If keys expire faster than the scans delete them, the factor 1 is used
      * instead, so that the scans catch up.
      */
     private static final int PAUSES = 19;
 
     /**
-     * The maximum pause between two scans. The pause grows with the duration of the previous scan, so without this
-     * limit, suspending the process during a scan would cause a very long pause.
+     * The maximum pause between two scans for expired keys. A pause is proportional to the duration of the previous
+     * scan. If the process is suspended during a scan, the scan seems very long. Without this limit, a very long pause
+     * would follow.
      */
     private static final long LONGEST_PAUSE_NANOS = 5_000_000_000L;
 
@@ -116,7 +117,7 @@ public final class Evictor {
                 // A scan can fail, for example because the replica was closed in the meantime. Continue with the other
                 // shards.
                 LOG.debug(
-                        "expired keys of {} are not deleted now",
+                        "expired keys of {} could not be deleted; the next scan tries again",
                         GroupName.of(host.group().groupId()),
                         e);
             }

@@ -16,13 +16,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the sender and the receiver to each Raft message that one replica sends, and checks them in each message that
- * the replica receives. The transport identifies only nodes, so each message also carries the keys (unique ids) of the
- * sending and the receiving replica.
+ * Adds the IDs of the sending and the receiving replica to each outgoing Raft message, and checks both IDs in each
+ * incoming message. The IDs, called replica keys, are needed because the transport identifies only nodes, not replicas.
+ * Each replica has its own instance of this class.
  *
- * <p>A message is not delivered if it is addressed to a different replica on the same node. For example, a node that
- * has lost its data directory gets a new replica of the group. The new replica must not count replies that were meant
- * for the lost one.
+ * <p>A message is dropped if it reaches the right node but is addressed to a different replica. For example, a node
+ * that has lost its data directory gets a new replica of the group. The new replica must not count replies that were
+ * meant for the lost replica.
  *
  * <pre>
  * length of the sender's key u8 | key | length of the receiver's key u8 | key | message      (keys: UTF-8)
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 public final class GroupFrames {
 
     /**
-     * The maximum size of the address caches, which exceeds the number of members of any group. A full cache is
-     * cleared, which removes the addresses of former members.
+     * The maximum number of entries in each address cache. The number is larger than the number of members of any
+     * group. When a cache is full, the cache is cleared, which removes the addresses of former members.
      */
     private static final int MOST_KNOWN = 64;
 

@@ -90,8 +90,8 @@ public final class LeaderTracker implements GroupListener {
     }
 
     /**
-     * Handles the loss of the connection to {@code peer} by forgetting that the peer leads any shard. Shards with a
-     * local replica are skipped, because that replica reports their leader.
+     * Handles the loss of the connection to {@code peer}. This node forgets that the peer leads any shard, except for
+     * shards that have a local replica. For those shards, the local replica reports who the leader is.
      */
     public void peerLost(String peer) {
         RouteTable table = router.table();
@@ -106,9 +106,11 @@ public final class LeaderTracker implements GroupListener {
 
     /**
      * Handles the removal of this node's replica of a shard. From then on, this node learns the shard's leader only
-     * from other nodes. This method forgets the last known leader, unless that leader is reachable and reports that it
-     * still leads the shard. If this node kept a former leader and the shard elected no new one, nothing would correct
-     * the route, and this node would send requests to the former leader forever.
+     * from other nodes. If the last known leader is reachable and reports that it still leads the shard, this node
+     * keeps that leader. Otherwise this node forgets the leader.
+     *
+     * <p>If this node kept a former leader in its route and the shard elected no new leader, nothing would ever correct
+     * the route. This node would then send requests to the former leader forever.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);

@@ -63,9 +63,9 @@ public final class LocalGroups {
     }
 
     /**
-     * Returns whether this node has at least one shard and all of its shards are quiescent, which means idle and
-     * without heartbeats. The catalog, the Raft group that holds the cluster's metadata, is never quiescent and is
-     * ignored.
+     * Returns whether this node has at least one shard and all of the node's shards are quiescent. A quiescent shard is
+     * idle and has stopped sending heartbeats. The catalog (the Raft group for cluster metadata) is never quiescent, so
+     * this method ignores the catalog.
      */
     public boolean areQuiescent() {
         boolean any = false;
@@ -114,8 +114,8 @@ public final class LocalGroups {
             }
             try {
                 if (waiting || handing) {
-                    // Sleep once more after this node has given up its last leadership, because the successor may still
-                    // need this node's vote to win its election.
+                    // Sleep once more after this node has given up its last leadership. The new leader's election may
+                    // still need this node's vote.
                     TimeUnit.MILLISECONDS.sleep(20);
                 }
             } catch (InterruptedException e) {

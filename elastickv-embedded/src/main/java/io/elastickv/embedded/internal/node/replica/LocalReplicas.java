@@ -27,14 +27,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the life cycle of the replicas on this node. The replicas in the data directory are opened at startup.
- * Further replicas are created when a shard's leader requests them. A replica that is no longer a member of its group
- * is removed together with its data.
+ * Manages the life cycle of the replicas on this node:
  *
- * <p>A list in the data directory determines which replicas this node has. A replica is added to the list before it is
- * created, and is removed from the list before its data is deleted. This order ensures that a listed replica has never
- * had its data deleted. Otherwise, a replica that has already voted or acknowledged entries could restart empty under
- * the same identity. If a deletion is interrupted, the next startup completes it.
+ * <ul>
+ *   <li>At startup, the replicas in the data directory are opened.
+ *   <li>When a shard's leader requests a new replica, the replica is created.
+ *   <li>When a replica is no longer a member of its Raft group, the replica and its data are removed.
+ * </ul>
+ *
+ * <p>A list in the data directory determines which replicas this node has. A replica is added to the list before the
+ * replica is created. A replica is removed from the list before its data is deleted. If the deletion is interrupted,
+ * the next startup completes the deletion.
+ *
+ * <p>Removing a replica from the list first ensures that a listed replica always has its data. A listed replica without
+ * data would restart empty under its old identity. That would be unsafe if the replica had already voted or
+ * acknowledged entries.
  *
  * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
  * that thread starts.
@@ -44,9 +51,9 @@ public final class LocalReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
     /**
-     * How long a new replica may wait to be added to its group before it is considered abandoned. A leader normally
-     * adds a replica immediately after the replica was created. If adding it fails, the leader repeats its request that
-     * this node create the replica.
+     * How long a new replica may wait to be added to its Raft group before the replica counts as abandoned. A leader
+     * normally adds a replica immediately after this node has created the replica. If adding the replica fails, the
+     * leader sends its creation request to this node again.
      */
     private static final long FORGOTTEN_NANOS = 10_000_000_000L;
 
@@ -108,10 +115,11 @@ public final class LocalReplicas {
     }
 
     /**
-     * Recovers the replicas in the data directory, but does not start them. If the directory has not been part of the
-     * cluster before, this method first stores the list of replicas that the cluster's {@code layout} assigns to this
-     * node. In that case, the caller must store {@code layout} afterwards. Blocks until the states of all replicas have
-     * been read.
+     * Recovers the replicas in the data directory, but does not start them. Blocks until the states of all replicas
+     * have been read.
+     *
+     * <p>If the data directory is new to the cluster, this method first stores the list of replicas that {@code layout}
+     * assigns to this node. The caller must then store {@code layout} after this method returns.
      *
      * @param known whether the directory already contained the layout, which means that it has been part of the cluster
      *     before
@@ -123,9 +131,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // Replaying a split from a parent shard's log may have created a replica of the new (child) shard that is
-            // not yet in the replica list on disk. Only the parent's log then records that the child exists. That log
-            // may be truncated once the parent is told that the child has a checkpoint, so save the list first.
+            // Save the replica list before telling a parent shard that its split-off child has a checkpoint. Replaying
+            // a split may have created a child replica that is not in the saved list yet, so that only the parent's log
+            // records the child. Once notified, the parent may truncate that log.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -137,9 +145,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Creates the replicas of {@code shards}. A shard that has split (the parent) is created before the shards that
-     * were split off from it (its children), because replaying the parent's log may produce a child's initial state.
-     * The replay may also produce a child that is not yet in this node's list of replicas.
+     * Creates the replicas of {@code shards}. A shard that has split (a parent) is created before the shards that were
+     * split off (the children). The order matters because replaying the parent's log may produce a child's initial
+     * state. The replay may even produce a child that is not yet in this node's replica list.
      */
     private List<ShardHost> createAll(Set<Integer> shards) {
         List<ShardHost> made = new ArrayList<>();
@@ -188,9 +196,13 @@ public final class LocalReplicas {
     }
 
     /**
-     * Returns whether the shard was split off from a parent shard, and its replica is in this node's replica list but
-     * never received its initial state. Either the parent's local replica has not applied the split yet, or it skipped
-     * the split by installing a later snapshot.
+     * Returns whether the shard is in this node's replica list, but has never received its initial state from the split
+     * that created the shard. There are two possible causes:
+     *
+     * <ul>
+     *   <li>The local replica of the parent shard has not applied the split yet.
+     *   <li>The local replica of the parent shard skipped the split by installing a later snapshot.
+     * </ul>
      */
     private boolean isYetToBegin(int shard) {
         return register.origin(shard).isSplitOff() && register.isUnwritten(shard) && !factory.hasCheckpoint(shard);
@@ -230,8 +242,8 @@ public final class LocalReplicas {
      * Creates a replica of {@code shard} at the request of the shard's leader. The leader then adds the replica to the
      * group as a learner, with {@code key} as part of its member ID.
      *
-     * @param requestedOrigin the shard's split origin as the leader knows it, or null for a shard that the cluster was
-     *     formed with
+     * @param requestedOrigin the slots and members with which a split created the shard, according to the leader; null
+     *     if the shard has existed since the cluster formed
      * @return the key of the local replica, which differs from {@code key} if a replica already existed
      * @throws IllegalArgumentException if the replica cannot be created at present; the message gives the reason
      */
@@ -250,9 +262,9 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is in this node's replica list but never received its initial state. It should have received
-            // that state when the local replica of its parent shard applied the split, but the parent skipped the split
-            // by installing a later snapshot. The replica has never voted or acknowledged an entry, so it can start
+            // The replica is in this node's replica list, but never received its initial state from the split that
+            // created the shard. The local replica of the parent shard skipped the split by installing a later
+            // snapshot. The listed replica has therefore never voted or acknowledged an entry, so it can safely start
             // empty and keep its member ID.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
@@ -278,8 +290,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Schedules the local replica of {@code shard} to be reopened as the only member of its group. {@code Survivors}
-     * uses this method to recover a group that has lost its majority.
+     * Schedules the local replica of {@code shard} to be reopened as the only member of the shard's Raft group.
+     * {@code Survivors} calls this method to recover a group after a majority of the group's replicas was lost.
      *
      * @param version the version of the new configuration
      * @return false if this was already scheduled
@@ -289,8 +301,8 @@ public final class LocalReplicas {
     }
 
     /**
-     * Reopens, in the background, the replicas that have failed or are to continue as the only member of their group.
-     * Must be called a few times a second.
+     * Reopens replicas in the background. A replica is reopened if it has failed, or if it is scheduled to continue as
+     * the only member of its group. Must be called a few times a second.
      */
     public synchronized void reopenFailed() {
         Set<Integer> neededParents = neededParents();
@@ -309,7 +321,10 @@ public final class LocalReplicas {
         running.end(host, stop -> reopener.open(host, stop, failed -> replace(failed, handed)));
     }
 
-    /** Returns the shards whose log must be replayed because it contains the split that recreates a failed replica. */
+    /**
+     * Returns the parent shards whose logs must be replayed to recover failed replicas. Each of these logs contains the
+     * split that recreates a failed replica's initial state.
+     */
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();
         for (ShardHost host : hosts.values()) {
@@ -379,9 +394,9 @@ public final class LocalReplicas {
                 register.removeUnused(shard);
                 delete(shard);
             } else if (committed != null && !running.isYetToStart(shard) && isGone(committed, entry.getValue())) {
-                // Delay the removal in two cases. If this replica is still the leader, although it has removed itself
-                // from the group, it must first transfer its leadership. If the shard has split, the replica must stay
-                // until the shards that were split off no longer need its log for recovery.
+                // Delay the removal in two cases. First, a replica that has left the group but is still the leader must
+                // transfer its leadership. Second, a replica that has split must stay until the split-off shards no
+                // longer need the replica's log for recovery.
                 boolean needed = host != null
                         && (host.group().status().role() == Role.LEADER
                                 || !host.stateMachine().unsafeChildren().isEmpty());
@@ -429,9 +444,10 @@ public final class LocalReplicas {
     }
 
     /**
-     * Returns whether a replica was created at a leader's request but never added to the group, for example because
-     * this node's reply reached the leader too late. Such a replica has written nothing and knows no leader.
-     * {@code host} is null if the replica could not be created but is still in this node's list of replicas on disk.
+     * Returns whether a replica was created at a leader's request but was never added to the group. For example, this
+     * node's reply may have reached the leader too late. Such a replica has written nothing and knows no leader.
+     *
+     * <p>{@code host} is null if the replica is in this node's replica list on disk but could not be created.
      */
     private boolean isForgotten(@Nullable ShardHost host, int shard, Configuration committed, ReplicaKey key) {
         return key.version() > committed.version()

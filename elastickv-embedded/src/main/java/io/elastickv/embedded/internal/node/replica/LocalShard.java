@@ -12,7 +12,10 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.Map;
 
-/** A replica on this node together with its state, as the services of every replication engine use it. */
+/**
+ * A replica on this node, together with the replica's state. The node's services use this interface, so that they work
+ * with every replication engine.
+ */
 public interface LocalShard {
 
     /** A replica counts as caught up if at most this many committed entries are not applied yet. */

@@ -93,8 +93,12 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * Prevents checkpoints of a group while {@code byOthers} reports that another component is using the group's state.
-     * Also prevents them while a shard that was split off from the group still needs the group's log for recovery.
+     * Prevents checkpoints of a Raft group in two situations:
+     *
+     * <ul>
+     *   <li>{@code byOthers} reports that another component is using the group's state.
+     *   <li>A shard that was split off from the group still needs the group's log for recovery.
+     * </ul>
      */
     public void excludeWhile(IntPredicate byOthers) {
         checkpointer.excludeWhile(group -> byOthers.test(group) || hasUnsafeChildren(group));
@@ -118,9 +122,15 @@ public final class NodeCheckpoints {
     }
 
     /**
-     * Runs the periodic work. Starts a checkpoint that is due, and releases the checkpoints that other nodes have
-     * stopped fetching. Also warns about groups that cannot elect a leader because writes that were only in memory may
-     * have been lost. Must be called every {@value #POLL_MILLIS} ms, by one thread at a time.
+     * Runs the periodic work. Must be called every {@value #POLL_MILLIS} ms, by one thread at a time. This method does
+     * the following:
+     *
+     * <ul>
+     *   <li>It starts a checkpoint if one is due.
+     *   <li>It releases the checkpoints that other nodes have stopped fetching.
+     *   <li>It warns about groups that cannot elect a leader because writes that were only in memory may have been
+     *       lost.
+     * </ul>
      */
     public void poll() {
         checkpointer.poll();

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The components that most parts of a node depend on. Used only for wiring: each part copies the components that it
- * needs in its constructor.
+ * The components that most parts of a node depend on. This object is used only for wiring: the constructor of each part
+ * copies the references that the part needs.
  *
  * @param directory the data directory, or null if the node is storage-less
  * @param hosts the open replicas by group; only {@link RunningReplicas} modifies this map

@@ -35,8 +35,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
- * Creates the components of a replica, such as its state machine and its Raft core, on a real node rather than a
- * simulated one.
+ * Creates the components of a replica, such as the state machine and the Raft core. This implementation is for real
+ * nodes; simulations use a different implementation.
  */
 public record NodeParts(
         NodeConfig config,
@@ -49,7 +49,10 @@ public record NodeParts(
         NodeCheckpoints checkpoints)
         implements ReplicaParts {
 
-    /** A new replica may always replay this many entries, because a new checkpoint would take longer. */
+    /**
+     * A new replica may always catch up by replaying at least this many log entries. Writing a new checkpoint for the
+     * replica would take longer than such a replay.
+     */
     private static final long LEAST_REPLAY_LIMIT = 2_000;
 
     /** Sending and applying one log entry costs about as much as writing this many keys to a checkpoint. */
@@ -118,8 +121,9 @@ public record NodeParts(
     }
 
     /**
-     * Returns the number of entries that a new replica may replay. A leader whose disk has no room for a checkpoint
-     * sets no limit, so that its replica can still be moved to another node.
+     * Returns the maximum number of log entries that a new replica may replay instead of fetching a new checkpoint. If
+     * the leader's disk has no room for a checkpoint, there is no limit. The shard can then still be moved off the full
+     * node.
      */
     private static long replayLimit(ShardStateMachine machine, ShardCheckpoints own) {
         return own.lastWriteFailed()
@@ -131,8 +135,8 @@ public record NodeParts(
      * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
      * result if the cluster version does not support the command.
      *
-     * <p>The cluster version is read from the data directory, not from the catalog (the cluster's replicated metadata).
-     * The failure that lost the writes may also have left the catalog's Raft group without a leader.
+     * <p>Read the cluster version from the data directory, because the catalog (the Raft group for cluster metadata)
+     * may be unavailable. The failure that lost the writes may also have left the catalog without a leader.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND

@@ -16,9 +16,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable list of this node's replicas. For each replica, the list has a {@link ReplicaKey}, which identifies the
- * replica in its Raft group, and the slots and members with which the shard started. Only one thread at a time may
- * modify the list, but any thread may read it.
+ * The durable list of this node's replicas. The list stores two things for each replica. The {@link ReplicaKey}
+ * identifies the replica in its Raft group. The origin consists of the slots and members with which the shard started.
+ * Only one thread at a time may modify the list, but any thread may read the list.
  */
 final class ReplicaRegister {
 
@@ -93,9 +93,14 @@ final class ReplicaRegister {
     }
 
     /**
-     * Returns the slots and members with which {@code shard} started. Looks first among the shards that the cluster was
-     * formed with and then in this node's replica list. If neither has the shard, returns {@code requestedOrigin},
-     * which may be null.
+     * Returns the slots and members with which {@code shard} started. The first of these sources that has the shard is
+     * used:
+     *
+     * <ul>
+     *   <li>the shards that the cluster was formed with;
+     *   <li>this node's replica list;
+     *   <li>{@code requestedOrigin}, which may be null.
+     * </ul>
      */
     @Nullable
     SplitOrigin origin(int shard, @Nullable SplitOrigin requestedOrigin) {
@@ -104,7 +109,7 @@ final class ReplicaRegister {
         return origin == null ? requestedOrigin : origin;
     }
 
-    /** Returns the split origin of a shard that has a local replica. */
+    /** Returns the slots and members with which a shard started. The shard must have a local replica. */
     SplitOrigin origin(int shard) {
         SplitOrigin origin = origin(shard, null);
         if (origin == null) {
@@ -115,14 +120,18 @@ final class ReplicaRegister {
         return origin;
     }
 
-    /** Durably adds a replica of the shard with the given split origin. */
+    /**
+     * Durably adds a replica to the list. {@code origin} names the shard, and gives the slots and members with which
+     * the shard started.
+     */
     void add(SplitOrigin origin, ReplicaKey key) {
         keep(held().with(origin, key));
     }
 
     /**
-     * Durably gives the local replica of {@code shard} a new {@link ReplicaKey}, as if the Raft configuration with the
-     * given {@code version} had added the replica. Returns the replica's new member id.
+     * Gives the local replica of {@code shard} a new {@link ReplicaKey}, and saves the change durably. The new key
+     * looks as if the Raft configuration with the given {@code version} had added the replica. Returns the replica's
+     * new member ID.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -165,7 +174,8 @@ final class ReplicaRegister {
      * Adds the local replica of a shard that a split has created to this node's replica list, in memory only.
      * {@link #save} makes the change durable.
      *
-     * @return false if this data directory is not a member of the child's group, or its replica was already removed
+     * @return false if the new shard's Raft group has no member in this data directory, or if the local replica of the
+     *     new shard was already removed
      */
     boolean admit(SplitOffs.Handed handed) {
         for (String member : handed.origin().members().members()) {
@@ -193,14 +203,15 @@ final class ReplicaRegister {
     /**
      * Returns the request with which {@link ShardFactory} creates a replica that is in the list.
      *
-     * @param handed the state that the local parent hands over, or null if there is none
+     * @param handed the initial state that the local replica of the parent shard produced in a split, or null if there
+     *     is none
      */
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // If a split created the shard, but this replica never received the data from the parent shard, the replica
-        // must not consider itself an initial member of the group. Initial members can elect a leader among themselves,
-        // and a replica without the data must not take part in that election.
+        // A replica of a split-off shard may never have received the data from the parent shard. Such a replica must
+        // not consider itself an initial member of the Raft group. The initial members can elect a leader among
+        // themselves, and a replica without the data must not take part in that election.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

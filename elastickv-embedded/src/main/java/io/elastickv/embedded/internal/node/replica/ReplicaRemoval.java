@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of removed replicas: first their log entries, then their checkpoints. Before the deletion starts,
- * the removal has already been recorded in the node's persistent list of replicas. If a crash interrupts the deletion,
- * the next startup finds that record and completes the deletion. Thread-safe.
+ * Deletes the data of removed replicas: first the log entries, then the checkpoints. Thread-safe.
+ *
+ * <p>Before a replica's data is deleted, the removal is recorded in the node's replica list on disk. If a crash
+ * interrupts the deletion, the next startup finds the record and completes the deletion.
  */
 final class ReplicaRemoval {
 
@@ -73,8 +74,8 @@ final class ReplicaRemoval {
                 }
                 ends.add(end);
             }
-            // Mark the shard as being removed. If its old files cannot be deleted, the mark stays and prevents
-            // the creation of a new replica on top of those files.
+            // Mark the shard as being removed. If the shard's old files cannot be deleted, the mark stays. The mark
+            // then keeps a new replica from being created on top of the old files.
             begin(shard);
             deleteCheckpoints(shard);
         }
@@ -131,8 +132,8 @@ final class ReplicaRemoval {
      * @param close frees the replica's memory
      */
     void delete(int shard, Runnable close) {
-        // The log writes the batches of one event loop in the order of their submission. This code runs on the group's
-        // event loop, so the removal record is written after the group's last log write.
+        // The removal record is written after the group's last log write. This order is guaranteed because this code
+        // runs on the group's event loop, and the log writes each loop's batches in the order of submission.
         CompletableFuture<Boolean> unused = end(shard).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(

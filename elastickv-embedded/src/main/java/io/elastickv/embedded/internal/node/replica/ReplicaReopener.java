@@ -15,9 +15,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reopens failed replicas from their checkpoints and logs, as a restart of the node would. Reopening can succeed
- * because the cause of a failure may be temporary, such as a lack of memory. Until it is reopened, a failed replica
- * does no work, and the node's log must keep the entries that the replica has not applied. The delay between attempts
- * doubles after each failed attempt. Thread-safe.
+ * because a failure may have a temporary cause, such as a lack of memory. The delay between attempts doubles after each
+ * failed attempt. Thread-safe.
+ *
+ * <p>A failed replica does no work until it is reopened. In the meantime, the node's log must keep all entries that the
+ * replica has not applied.
  */
 final class ReplicaReopener {
 
@@ -56,18 +58,24 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica has failed and can be recreated only by replaying the log of the shard that it was
-     * split off from. That is the case if it has no stored state of its own and no other member can send it a snapshot.
+     * Returns whether the replica has failed and can be recreated only by replaying the log of its parent shard. The
+     * parent is the shard whose split created this shard. A replica needs the parent's log if the replica has no stored
+     * state and no other member can send a snapshot.
      */
     static boolean needsItsParent(ShardHost host) {
         return host.group().status().failed() && !hasStateOfItsOwn(host) && !hasPeers(host);
     }
 
     /**
-     * Returns whether the replica can be reopened without replaying another shard's log. This is always true for a
-     * shard that was not created by a split. A shard that was split off from a parent shard got its initial data from
-     * the parent. Its replica therefore needs the parent's log, unless the replica has a checkpoint (saved state) of
-     * its own or is about to replace its state with a snapshot from its leader.
+     * Returns whether the replica can be reopened without replaying another shard's log. A shard that was created by a
+     * split got its initial data from a parent shard, and may still need the parent's log. The result is true in any of
+     * these cases:
+     *
+     * <ul>
+     *   <li>The shard was not created by a split.
+     *   <li>The replica has a checkpoint (saved state) of its own.
+     *   <li>The replica is about to replace its state with a snapshot from the leader.
+     * </ul>
      */
     static boolean hasStateOfItsOwn(ShardHost host) {
         return !host.origin().isSplitOff()
@@ -76,8 +84,8 @@ final class ReplicaReopener {
     }
 
     /**
-     * Returns whether the replica can get a snapshot from another member. If so, the replica can be reopened without
-     * its key-value data. It then keeps its log and its vote, and waits for the snapshot.
+     * Returns whether the replica can get a snapshot from another member. Such a replica can be reopened without any
+     * key-value data. The reopened replica keeps its log and its vote, and waits for the snapshot.
      */
     static boolean hasPeers(ShardHost host) {
         return host.group().status().committedConfiguration().members().size() > 1;
@@ -145,8 +153,8 @@ final class ReplicaReopener {
                 LOG.debug("a replica is not reopened because the node's log has failed", cause);
             }
         });
-        // The log writes the batches of one event loop in order. When this batch is durable, so are all earlier writes
-        // of the group.
+        // The log writes the batches of one event loop in order. Once this batch is durable, all earlier writes of the
+        // group are durable too.
         log.submit(batch.addCommit(shard, log.group(shard).commitIndex()));
     }
 
@@ -174,10 +182,12 @@ final class ReplicaReopener {
     }
 
     /**
-     * Discards everything that the replica has stored except its term and vote, so that the replica fetches its whole
-     * state from the leader. This is necessary when the replica still has entries that the rest of the group has lost
-     * and continued without. If the node crashes during this method, the replica loads its newest checkpoint, detects
-     * those entries again, and calls this method again.
+     * Discards the replica's stored data, so that the replica fetches its whole state from the leader. Only the Raft
+     * term and vote are kept.
+     *
+     * <p>A replica must discard its data if the rest of the group has lost some of the replica's log entries and has
+     * continued without them. A crash during this method does no harm. After the restart, the replica loads its newest
+     * checkpoint, detects the same conflict, and calls this method again.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(

@@ -141,9 +141,9 @@ public final class RunningReplicas {
     }
 
     /**
-     * Updates whether requests made on this node may use the local replica of {@code shard}. They may only if that
-     * replica is a voter. A replica that is still catching up or is no longer a member would only delay the requests.
-     * This method may be called on any thread.
+     * Updates whether requests from this node may use the local replica of {@code shard}. Requests may use the replica
+     * only if the replica is a voter. A replica that is still catching up, or is no longer a member, would only delay
+     * the requests. May be called on any thread.
      */
     void refresh(int shard) {
         ShardHost host = hosts.get(shard);

@@ -23,10 +23,12 @@ import org.slf4j.LoggerFactory;
  * there are no writes. Thread-safe.
  *
  * <p>The client sessions are part of a shard's replicated state, which changes only through log entries. This class
- * therefore proposes an entry that sets the limits on sessions and expires the idle sessions. It first does so as soon
- * as all members run a release that can apply this kind of entry, and again whenever sessions have become idle.
+ * therefore proposes a log entry that sets the session limits and expires the idle sessions. The first such entry is
+ * proposed as soon as all members run a release that can apply it. Another entry follows whenever sessions have become
+ * idle.
  *
- * <p>In the same way, this class deletes the entries that a merge has copied to a shard if the merge does not continue.
+ * <p>This class also cleans up after a merge that has stopped partway. It proposes a log entry that deletes the data
+ * that the merge has already copied to the shard.
  */
 public final class SessionKeeper {
 

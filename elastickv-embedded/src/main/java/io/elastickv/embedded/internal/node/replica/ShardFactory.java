@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates the replicas of a node, and restores each from its checkpoints and its log. Thread-safe. */
+/** Creates the replicas of a node, and restores each replica from its checkpoints and log. Thread-safe. */
 public final class ShardFactory {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardFactory.class);
@@ -32,8 +32,8 @@ public final class ShardFactory {
      * @param memberId the replica's id as a member of the group
      * @param initial the members before the first log entry, or {@link Configuration#EMPTY} for a replica that was
      *     added later
-     * @param handed the state as of the split, if a local parent hands it over; the replica takes ownership of this
-     *     state
+     * @param handed the shard's initial state, if the local replica of the parent shard has produced that state in a
+     *     split; the new replica takes ownership of the state
      */
     public record Request(
             SplitOrigin origin, String memberId, Configuration initial, SplitOffs.@Nullable Handed handed) {}
@@ -124,9 +124,9 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Before the shard that a split creates writes anything, record in the log that the split command is
-                // committed. If the node restarts and finds data of the new shard, this record ensures that the node
-                // replays the original shard's log at least up to the split command.
+                // Record in the log that the split command is committed, before the new shard writes anything. After a
+                // restart, the node may find data of the new shard. The record then ensures that the node replays the
+                // original shard's log at least up to the split command.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

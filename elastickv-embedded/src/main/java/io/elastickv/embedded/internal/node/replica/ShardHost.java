@@ -78,7 +78,8 @@ public final class ShardHost implements LocalShard {
     public Map<String, Long> followerLags() {
         long commitIndex = group.status().commitIndex();
         Map<String, Long> lags = new HashMap<>();
-        // A node has two members while its lost replica is being replaced.
+        // While a node's lost replica is being replaced, the group has two members on that node. Report the larger of
+        // the two lags.
         group.progress()
                 .forEach(peer -> lags.merge(
                         MemberId.node(peer.peer()), Math.max(0, commitIndex - peer.matchIndex()), Math::max));
@@ -126,9 +127,9 @@ public final class ShardHost implements LocalShard {
     }
 
     /**
-     * Records that this replica is being given the settings from revision {@code revision} of the catalog (the
-     * cluster's metadata). Returns whether the revision is newer than all revisions recorded before. Must be called on
-     * the control thread.
+     * Records that this replica is receiving the settings from the given revision of the catalog (the cluster's
+     * metadata). Returns whether the revision is newer than all revisions recorded before. Must be called on the
+     * control thread.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;

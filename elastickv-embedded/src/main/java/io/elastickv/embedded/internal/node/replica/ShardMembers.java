@@ -18,9 +18,11 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of each shard's Raft group, as far as this node knows them. The node learns them from its own replicas
- * and from the reports of leaders. This class stores only committed Raft configurations, which are never rolled back.
- * Of two such configurations, the one with the higher version number is the later one. Thread-safe.
+ * The members of each shard's Raft group, as far as this node knows. The node learns the members from the local
+ * replicas and from the reports of leaders. Thread-safe.
+ *
+ * <p>This class stores only committed Raft configurations, which are never rolled back. A committed configuration with
+ * a higher version number is therefore always the later configuration.
  */
 public final class ShardMembers {
 
@@ -111,11 +113,11 @@ public final class ShardMembers {
     }
 
     /**
-     * Returns a message that explains why a group with these members cannot elect a leader, if too many of its voters
-     * have lost their data directories. Otherwise returns null.
+     * Checks whether a group with these members cannot elect a leader because too many voters have lost their data
+     * directories. Returns a message that explains the problem, or null if the group does not have this problem.
      *
-     * @param unheard the nodes whose latest state this node does not know; any of them may have a replica in a later
-     *     configuration of the group, in which case no backup is needed
+     * @param unheard the nodes whose latest state this node does not know. The group may have moved to these nodes in a
+     *     later configuration. In that case the data still exists, and the operator need not restore a backup
      */
     public static @Nullable String trouble(Configuration configuration, Identities identities, Set<String> unheard) {
         int remembering = 0;

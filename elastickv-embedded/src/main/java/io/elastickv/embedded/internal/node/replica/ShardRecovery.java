@@ -30,17 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores a replica's state from disk. Recovery loads the newest readable checkpoint from which the log continues
- * without a gap. It then replays the later log entries that are known to be committed. The log also reaches back to the
- * previous checkpoint, so recovery can use that checkpoint if the newest one is corrupt.
+ * Restores a replica's state from disk. Recovery loads the newest readable checkpoint after which the log has no gap.
+ * Recovery then replays the later log entries that are known to be committed.
  *
- * <p>If no checkpoint is usable, the replica's state is lost. The replica then keeps its log and its vote, and fetches
- * a snapshot from the leader. If the replica is the only member of its group, recovery fails instead.
+ * <p>If the newest checkpoint is corrupt, recovery can use the previous checkpoint, because the log reaches back that
+ * far.
  *
- * <p>A split creates a child shard, which starts from the state that its parent shard had at the split. The parent is
- * therefore recovered first. If the parent replays the split's log entry, it recreates the child's initial state
- * machine, which is passed to the child's recovery. The child then loads its own checkpoints and replays its own log
- * like any other shard. See {@link SplitHost}.
+ * <p>If no checkpoint is usable, the replica's state is lost. A replica that is the only member of its group then fails
+ * to recover. Any other replica keeps its log and its vote, and fetches a snapshot from the leader.
+ *
+ * <p>A shard that a split has created (the child) starts from the state that the original shard (the parent) had at the
+ * split. The parent is therefore recovered first. See {@link SplitHost}.
+ *
+ * <p>When a parent shard replays the log entry of a split, the parent recreates the initial state machine of the new
+ * (child) shard. The child's recovery starts from that state machine. The child then loads its own checkpoints and
+ * replays its own log, like any other shard.
  *
  * <p>Recovery may run on any thread that may block. Different groups may be recovered concurrently.
  */
@@ -68,8 +72,8 @@ public final class ShardRecovery {
     private final CheckpointDirectory checkpoints;
     private final ShardStateMachine machine;
     /**
-     * If this shard's state machine was created by splitting a parent shard, the index of the split entry in the
-     * parent's log. If the state machine started empty, 0.
+     * The index of the split entry in the parent shard's log, if a split produced this shard's state machine. The value
+     * is 0 if the state machine started empty.
      */
     private final long splitIndex;
 
@@ -112,9 +116,11 @@ public final class ShardRecovery {
     }
 
     /**
-     * Returns the starting state of a replica whose shard was just created by a split, and which has never written
-     * anything on this node. Submits the replica's initial log records without waiting for the disk. Waiting is
-     * unnecessary, because the node's log makes those records durable before any later write of the replica.
+     * Returns the starting state of a new replica whose shard was just created by a split. The replica must not have
+     * written anything on this node before.
+     *
+     * <p>This method submits the replica's initial log records without waiting for the disk. Waiting is unnecessary,
+     * because the node's log makes the initial records durable before any later write of the replica.
      *
      * @param initial the members of the group before the first log entry
      * @param machine the state machine that the split handed over
@@ -140,13 +146,14 @@ public final class ShardRecovery {
     }
 
     /**
-     * Discards everything that the log has of a group except its term and vote. Also records that the replica no longer
-     * knows which entries it acknowledged in terms up to {@code upToTerm}.
+     * Discards a group's data in the log, except for the Raft term and vote. The replica may have acknowledged some of
+     * the discarded entries. This method therefore also records that the replica may lack acknowledged entries of the
+     * terms up to {@code upToTerm}.
      */
     static void forget(int group, NodeLog log, long upToTerm) {
         Waiting all = new Waiting();
-        // Removing the group also removes its term and vote. Write them again in the same batch, which is atomic, so
-        // that a crash cannot lose them.
+        // Removing the group also removes the group's term and vote. Write the term and vote again in the same atomic
+        // batch, so that a crash cannot lose them.
         all.batch.addRemoved(group).add(group, log.group(group).hardState()).addMemoryLost(group, upToTerm);
         submit(group, log, all);
     }
@@ -155,12 +162,12 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>The group's other members have not agreed to their removal and must never accept messages from this replica
-     * again. The replica therefore needs a new member ID, which they do not know.
+     * <p>The replica needs a new member ID that the group's other members do not know. The other members have not
+     * agreed to their removal from the group, and must never accept messages from this replica again.
      *
      * <p>The removed members may have committed entries that this replica lacks. This method therefore marks the
-     * replica's log as possibly incomplete. When the replica first becomes the leader, that mark makes it append an
-     * entry that records the data loss.
+     * replica's log as possibly incomplete. Because of the mark, the replica appends an entry that records the data
+     * loss when it first becomes the leader.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -174,9 +181,9 @@ public final class ShardRecovery {
     }
 
     /**
-     * Returns the term and vote with which every replica of a shard starts after a split has created the shard. All
-     * replicas start with a vote for the first voter in {@code initial}, because the split entry assigns the first term
-     * to that replica without an election (ADR 0017).
+     * Returns the Raft term and vote with which every replica of a newly split-off shard starts. The vote goes to the
+     * first voter in {@code initial}, because the split makes that voter the leader of the first term without an
+     * election (ADR 0017).
      */
     private static HardState initialVote(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));
@@ -194,9 +201,9 @@ public final class ShardRecovery {
         }
         Waiting missing = new Waiting();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
-            // The state machine is ahead of the log: the log lacks the last applied entry. This happens if the state
-            // came from another replica's snapshot or from a split, and the process ended before the log was updated.
-            // Make the log continue after the last applied entry.
+            // The state machine is ahead of the log, because the log lacks the last applied entry. The state came from
+            // a snapshot or from a split, and the process ended before the log was updated. Make the log continue after
+            // the last applied entry.
             missing.batch.addBase(group, applied, appliedTerm);
         }
         if (splitIndex > 0
@@ -262,8 +269,9 @@ public final class ShardRecovery {
             } catch (IOException | RuntimeException e) {
                 Optional<String> advice = FileErrors.advice(e);
                 if (advice.isPresent()) {
-                    // The checkpoint is not damaged, but a problem on this machine prevents reading it. Fail the
-                    // recovery, because the replica must not continue as if it had lost its state.
+                    // The checkpoint is not damaged, but a problem on this machine prevents reading the checkpoint.
+                    // Fail the recovery. The replica's state still exists, so the replica must not continue as if the
+                    // state were lost.
                     throw new IllegalStateException(
                             GroupName.of(group) + ": a checkpoint cannot be read: " + e.getMessage() + ". "
                                     + advice.get() + ".",
@@ -302,19 +310,21 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // No checkpoint was taken exactly at the start of the log, so the group's members at that point are unknown.
-        // Use the members from the checkpoint that recovery loaded, although that checkpoint is later. Raft would fall
-        // back to the earlier members only if it truncated entries that the loaded checkpoint covers. That never
-        // happens, because those entries are committed.
+        // The group's members at the start of the log are unknown, because no checkpoint was taken at exactly that
+        // index. Use the members from the loaded checkpoint instead, although that checkpoint is later. The
+        // substitution is safe. Raft would need the earlier members only if it truncated entries that the checkpoint
+        // covers, and those entries are committed.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
     /**
-     * Returns the group's members as of the checkpoint at {@code index}. If that checkpoint lists no members, returns
-     * those of the newest earlier checkpoint that lists any, or else {@code initial}.
+     * Returns the group's members as of the checkpoint at {@code index}. If that checkpoint lists no members, this
+     * method uses the newest earlier checkpoint that lists members. If no such checkpoint exists, the result is
+     * {@code initial}.
      *
-     * <p>A checkpoint lists no members if it was fetched from a replica that did not know them. Such a replica had seen
-     * no membership change since the beginning of the log, so the earlier members still apply.
+     * <p>A checkpoint lists no members if the checkpoint was fetched from a replica that did not know the members. Such
+     * a replica had seen no membership change since the beginning of the log. The members from before the checkpoint
+     * therefore still apply.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {

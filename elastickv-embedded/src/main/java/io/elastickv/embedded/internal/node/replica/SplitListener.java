@@ -5,8 +5,9 @@ import io.elastickv.embedded.internal.routing.Claim;
 import java.util.List;
 
 /**
- * Is notified when a replica on this node gains slots or gives them to another shard. The notification lets the node's
- * request router learn which shard now owns the slots before the previous shard rejects a request for them.
+ * Receives a notification when a replica on this node gains slots or gives slots to another shard. The notification
+ * tells the node's request router about the new owner early. Without it, the router would learn of the change only when
+ * the previous owner rejects a request.
  */
 public interface SplitListener {
 
@@ -17,8 +18,8 @@ public interface SplitListener {
      * A shard and the slots that it owns.
      *
      * @param shard the id of the shard
-     * @param epoch the version number of the shard's slot ownership; if two shards both report that they own a slot,
-     *     the shard with the higher epoch owns it
+     * @param epoch the version number of the shard's slot ownership; if two shards claim the same slot, the shard with
+     *     the higher epoch is the owner
      * @param slots all slots that the shard owns
      * @param replicas the nodes of the shard's voters, starting with the preferred leader
      */

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the initial state of each shard that a split creates (the child). The shard that was split (the parent) hands
- * this state over. This class tracks the child until the child has a local replica that no longer depends on the
+ * Holds the initial state of each shard that a split creates (the child). The shard that was split (the parent)
+ * produces the initial state. This class tracks a child until the child's local replica can recover without the
  * parent's log. ADR 0013 describes the steps of a split. Thread-safe.
  */
 public final class SplitOffs implements SplitHost, AutoCloseable {
@@ -40,8 +40,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         }
 
         /**
-         * Allows the parent shard to compact its log again, because the child shard has a checkpoint or will have no
-         * replica on this node.
+         * Allows the parent shard of a split to compact its log again. Called when the new (child) shard no longer
+         * needs that log: the child has a checkpoint, or will have no replica on this node.
          */
         void settle() {
             parent.childIsSafe(shard());
@@ -65,8 +65,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     /** Schedules the creation of the child replica after a live split. */
     public interface Later {
         /**
-         * Runs {@code task} outside the event loops, once all entries that the shard {@code parent} has applied have
-         * also been submitted for writing to this node's log. Must be called on that shard's event loop.
+         * Runs {@code task} on a thread that is not an event loop. The task starts only after the shard {@code parent}
+         * has submitted all its applied entries to this node's log. Must be called on the event loop of {@code parent}.
          *
          * @throws RejectedExecutionException if the node is closing
          */
@@ -74,7 +74,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     private final Map<Integer, Handed> waiting = new ConcurrentHashMap<>();
-    /** The children that have a local replica but no durable checkpoint yet. */
+    /** The shards that were created by a split and have a local replica, but have no durable checkpoint yet. */
     private final Map<Integer, Handed> unsafe = new ConcurrentHashMap<>();
 
     private volatile @Nullable Later live;
@@ -92,7 +92,7 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
 
     /**
      * Reports that the node has finished replaying its logs at startup. From then on, each split submits a task to
-     * {@code later}, and that task passes the ID of the new shard to {@code by}.
+     * {@code later}. The task calls {@code by} with the ID of the new shard.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;
@@ -128,18 +128,24 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     public void ownerChanged(ShardStateMachine shard) {
         ShardStateMachine.Ownership now = shard.ownership();
         if (live != null && !now.slots().isEmpty()) {
-            // Report an empty list of replicas. The shard's replicas are not known here, and they have not changed.
+            // Report an empty list of replicas. This code does not know the shard's replicas, and the listener does not
+            // need them because the replicas have not changed.
             listener.onOwnerChanged(new SplitListener.Owner(
                     shard.shardId(), now.epoch(), now.slots().ranges(), List.of()));
         }
     }
 
-    /** Returns the children that were handed over but have not been taken. */
+    /**
+     * Returns the newly split-off shards whose initial state is stored here and has not yet been taken by a replica.
+     */
     public Iterable<Handed> waiting() {
         return waiting.values();
     }
 
-    /** Returns whether {@code shard} was handed over but has not been taken. */
+    /**
+     * Returns whether a split has stored the initial state of {@code shard} here, and no replica has taken the state
+     * yet.
+     */
     boolean isWaiting(int shard) {
         return waiting.containsKey(shard);
     }
@@ -161,14 +167,16 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         unsafe.put(handed.shard(), handed);
     }
 
-    /** Returns the children that have a local replica but are not known to have a checkpoint. */
+    /**
+     * Returns the shards that were created by a split and have a local replica, but are not known to have a checkpoint.
+     */
     public Iterable<Handed> unsafe() {
         return unsafe.values();
     }
 
     /**
-     * Records that {@code shard}, which a split created, no longer needs the log of the shard that was split. Either
-     * {@code shard} has its own checkpoint, or it is gone from this node.
+     * Records that the split-off shard {@code shard} no longer needs the log of its parent shard. Call this method when
+     * {@code shard} has its own checkpoint, or has been removed from this node.
      */
     void safe(int shard) {
         Handed handed = unsafe.remove(shard);

@@ -13,17 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the background work of a node's stores outside the event loops. The work frees the memory of deleted entries and
- * resizes hash tables. It never changes the result of a read, so each replica does the work at its own pace.
+ * Runs the background maintenance of a node's stores outside the event loops. The maintenance frees the memory of
+ * deleted entries and resizes hash tables. Maintenance never changes the result of a read, so the replicas of a shard
+ * need not coordinate it.
  */
 public final class StorageUpkeep {
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageUpkeep.class);
 
-    /** Shrinking a table copies its entries, so a table that is being emptied is shrunk at most this often. */
+    /**
+     * The minimum time between two attempts to shrink a hash table whose entries are being deleted. Shrinking is
+     * expensive, because it copies the table's entries.
+     */
     private static final long COMPACT_EVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A shard gets this many steps of about 0.2 ms before the next shard, or another task, gets its turn. */
+    /**
+     * The number of maintenance steps that one shard runs before the next shard or another task gets its turn. A step
+     * takes about 0.2 ms.
+     */
     private static final int STEPS_PER_TURN = 100;
 
     private final Supplier<Collection<ShardStateMachine>> shards;
@@ -83,7 +90,8 @@ public final class StorageUpkeep {
                 NativeHeap.trimIfWorthwhile();
             }
         } finally {
-            // Leave the work to the next poll from time to time, because the set of shards may have changed.
+            // Stop from time to time and let the next poll continue the work, because the set of shards may have
+            // changed in the meantime.
             if (more && !isCompactionDue()) {
                 submit(current, false);
             } else {
