@@ -15,9 +15,11 @@ final class Applying {
 
     private static final int MAX_ENTRIES_PER_ITERATION = 1024;
     /**
-     * The maximum number of entries that a lagging replica reads from the log on disk at once. This limit is lower than
-     * the limit for entries in memory, so that catching up does not delay the other groups on the same event loop.
-     * Catching up more slowly is acceptable, because no request is waiting for the lagging replica.
+     * The maximum number of entries that a lagging replica reads from disk at once in order to apply them.
+     *
+     * <p>Entries from disk have a lower limit than entries in memory, so that a lagging replica does not delay the
+     * other groups on its event loop. The lagging replica catches up more slowly as a result. The delay is acceptable,
+     * because no request is waiting for that replica.
      */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 
@@ -138,12 +140,15 @@ final class Applying {
             return stateMachine.apply(entry.index(), entry.payload());
         }
         stateMachine.skip(entry.index());
-        // A configuration takes effect when its entry is appended, so there is nothing to apply. The non-null result
-        // serves only to notify the proposer that the entry is committed.
+        // A configuration entry (a membership change) took effect when it was appended, so there is nothing to apply.
+        // The result is non-null only so that the proposer is notified that the entry is committed.
         return entry.kind() == EntryKind.CONFIGURATION ? entry.kind() : null;
     }
 
-    /** Records that a snapshot whose last entry has the given index and term has replaced the state machine's state. */
+    /**
+     * Records that a snapshot has replaced the state machine's state. The arguments are the index and the term of the
+     * last entry that the snapshot includes.
+     */
     void installed(long newIndex, long newTerm) {
         index = newIndex;
         term = newTerm;

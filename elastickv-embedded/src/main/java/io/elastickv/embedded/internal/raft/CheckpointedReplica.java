@@ -33,7 +33,8 @@ public interface CheckpointedReplica extends Replica {
     /**
      * Compacts the log as far as the checkpoints allow.
      *
-     * @param pressing whether the log must stop growing, even if lagging followers then need a snapshot
+     * @param pressing whether the log urgently has to stop growing. If true, the log is compacted even if lagging
+     *     followers then need a snapshot to catch up.
      */
     void compact(boolean pressing);
 }

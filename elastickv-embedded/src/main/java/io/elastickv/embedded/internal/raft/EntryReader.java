@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads a group's log entries from disk when they are no longer in memory. The write-ahead log reads them on its own
- * thread, and this class passes them to the group's event loop.
+ * Reads a group's log entries from disk when the entries are no longer in memory. The disk read runs on a thread of the
+ * write-ahead log. This class then passes the entries to the group's event loop.
  */
 final class EntryReader {
 
@@ -39,8 +39,8 @@ final class EntryReader {
             @Override
             public void failed(Throwable cause) {
                 if (cause instanceof EntriesGoneException) {
-                    // The entries were compacted after the read was requested. The Raft core will notice that the
-                    // follower that lacks them needs a snapshot.
+                    // Compaction removed the entries after the read was requested. A follower that lacks these entries
+                    // now needs a snapshot, which the Raft core will notice by itself.
                     entries(List.of());
                 } else if (cause instanceof OutOfMemoryError) {
                     entries(List.of()); // The caller will retry the read.

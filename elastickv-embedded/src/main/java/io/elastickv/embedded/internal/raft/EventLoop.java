@@ -17,13 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that runs several replica groups and routes their requests. Each iteration first runs the queued tasks. It
- * then collects the log writes and messages that the groups have produced, and submits all writes as one batch and all
- * messages as another. The larger these batches are, the less CPU time each operation takes.
+ * A thread that runs the local replicas of several Raft groups and routes the requests for those groups.
  *
- * <p>Code on the event loop must not block. The only exception is that the event loop syncs the log itself when the
- * disk is fast; see {@link NodeLog#commitHere}. {@link #execute} may be called from any thread. Unless documented
- * otherwise, all other methods must be called on the event loop.
+ * <p>Each iteration of the event loop first runs the queued tasks. The loop then collects the log writes and the
+ * messages that its Raft groups have produced. All log writes are submitted as one batch, and all messages as a second
+ * batch. Larger batches need less CPU time per operation.
+ *
+ * <p>Code on the event loop must not block, with one exception. When the disk is fast, the event loop itself syncs the
+ * log to disk; see {@link NodeLog#commitHere}.
+ *
+ * <p>{@link #execute} may be called from any thread. Unless documented otherwise, all other methods must be called on
+ * the event loop.
  */
 public final class EventLoop implements Executor, AutoCloseable {
 
@@ -88,8 +92,9 @@ public final class EventLoop implements Executor, AutoCloseable {
     private long nextTickNanos;
 
     /**
-     * The position in {@link #tickers} of the next ticker to call. The position is a field and not a local variable
-     * because {@link #removeTicker} must adjust it if a ticker is removed while the tickers are being called.
+     * The position in {@link #tickers} of the next ticker (periodic callback) to call. A ticker may be removed while
+     * the event loop is iterating over the list, and {@link #removeTicker} must then adjust this position. The position
+     * is therefore a field instead of a local variable.
      */
     private int nextTicker;
 
@@ -142,7 +147,8 @@ public final class EventLoop implements Executor, AutoCloseable {
      */
     @Override
     public void execute(Runnable task) {
-        // A closing event loop accepts tasks only from its own thread, so that its queue eventually drains.
+        // While the event loop is closing, tasks from other threads are refused, so that the task queue eventually
+        // becomes empty. Only the event loop's own thread may still add tasks.
         if (terminated || (stopped && !inLoop())) {
             throw new RejectedExecutionException(thread.getName() + " has ended");
         }
@@ -176,8 +182,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Returns whether the calling thread is an event loop of any node in this JVM. Such a thread must not block,
-     * because it would delay the work that it is waiting for.
+     * Returns whether the calling thread is an event loop of any node in this JVM. An event-loop thread must not block
+     * while waiting for a result, because the same thread may be needed to produce that result.
      */
     public static boolean isOnAny() {
         return Thread.currentThread() instanceof LoopThread;
@@ -223,8 +229,8 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Schedules a single call to {@code ticker} at {@code atNanos}, on the clock of {@link #nowNanos()}. The call is in
-     * addition to any regular ticks.
+     * Schedules a single call to {@code ticker} at the time {@code atNanos}, measured on the clock of
+     * {@link #nowNanos()}. If the ticker also receives periodic calls, the periodic calls continue.
      */
     public void tickAt(Ticker ticker, long atNanos) {
         alarms.add(new Alarm(atNanos, ticker));
@@ -263,8 +269,9 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /**
-     * Runs one iteration and logs any failure. The event loop must survive even if the application exhausts the shared
-     * heap, because callers wait for the event loop without a timeout.
+     * Runs one iteration of the event loop and logs any failure. Callers wait for the event loop without a timeout, so
+     * they would hang if the loop died. The loop must therefore survive even if the application, which shares the heap,
+     * runs out of memory.
      */
     private boolean iterateGuarded() {
         try {
@@ -275,7 +282,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
-    /** Returns the time of the first call that {@link #tickAt} has scheduled, but at most {@code latestNanos}. */
+    /**
+     * Returns the earlier of two times: {@code latestNanos}, and the time of the next call that {@link #tickAt} has
+     * scheduled.
+     */
     long nextAlarmNanos(long latestNanos) {
         Alarm first = alarms.peek();
         return first != null && first.nanos - latestNanos < 0 ? first.nanos : latestNanos;
@@ -311,14 +321,14 @@ public final class EventLoop implements Executor, AutoCloseable {
             submitted = false;
             if (inLoop()) {
                 long before = nanos.getAsLong();
-                // The sync blocks this thread, so it is the last step of the iteration. The messages and results have
-                // been sent by then, so the other nodes can write their logs and the callers can continue during the
-                // sync.
+                // Syncing the log to disk blocks this thread, so the sync is the last step of the iteration. This
+                // iteration's messages and results have already been sent. While this thread is blocked, the other
+                // nodes can therefore write their logs, and the callers can continue.
                 log.commitHere(starvation.isStarved(before, waitedNanos));
                 waited(before);
             } else {
-                // A test or simulation is running this iteration on its own thread, and decides when the write
-                // completes.
+                // The current thread belongs to a test or simulation, which steps the event loop by hand. The test or
+                // simulation decides when the log write completes.
                 log.commitSoon();
             }
         }

@@ -7,8 +7,8 @@ package io.elastickv.embedded.internal.raft;
 public interface FreezeCallback {
 
     /**
-     * Called when the group is frozen, which means that the whole log is applied and no entries are being added. This
-     * method is called at most once.
+     * Called when the freeze is complete: the group has applied its whole log and is adding no new entries. This method
+     * is called at most once.
      *
      * @param token the token to pass to {@link ReplicaGroup#thaw}
      * @param index the index of the last entry
@@ -17,9 +17,11 @@ public interface FreezeCallback {
     void frozen(long token, long index, long term);
 
     /**
-     * Called when the group is not frozen (is not holding back proposals), either because it refused the request to
-     * freeze or because the freeze ended early. This method is called at most once. The call may come before or after
-     * {@link #frozen}, but not after the requester has ended the freeze with {@link ReplicaGroup#thaw}.
+     * Called when the freeze has failed, so that the group is not holding back proposals. Either the group refused the
+     * request to freeze, or the freeze ended early.
+     *
+     * <p>This method is called at most once, and may be called before or after {@link #frozen}. Once the requester has
+     * ended the freeze with {@link ReplicaGroup#thaw}, this method is no longer called.
      */
     void broken(String reason);
 }

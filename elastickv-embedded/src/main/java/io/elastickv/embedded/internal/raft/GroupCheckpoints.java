@@ -244,9 +244,9 @@ public final class GroupCheckpoints {
     }
 
     /**
-     * Returns whether the delay after a failed snapshot fetch has elapsed. The caller waits for this delay before it
-     * reports the failed fetch to the {@code RaftCore}, because the core reacts to the report by requesting a snapshot
-     * again.
+     * Returns whether the backoff delay after a failed snapshot fetch has elapsed. The {@code RaftCore} requests
+     * another snapshot as soon as it learns that a fetch has failed. To delay that retry, the caller reports the
+     * failure to the core only after the backoff.
      */
     public boolean retryDue(long nowNanos) {
         if (retryAtNanos == NEVER || nowNanos - retryAtNanos < 0) {

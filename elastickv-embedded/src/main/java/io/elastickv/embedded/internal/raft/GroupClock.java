@@ -1,24 +1,28 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * The clock with which a leader timestamps commands. The clock follows the wall clock, but never falls behind the
- * largest timestamp in the log. That timestamp can be ahead of the wall clock if the previous leader's wall clock was
- * ahead. This clock then keeps advancing from the log's timestamp. If it stood still instead, all commands would get
- * the same timestamp, and no key would expire until the wall clock had caught up.
+ * The clock that a Raft leader uses to timestamp commands. This clock follows the wall clock, but never falls behind
+ * the largest timestamp in the log.
  *
- * <p>While this clock is ahead of the wall clock, it runs slightly slow, so that the wall clock eventually catches up.
- * Otherwise a single leader with a wrong wall clock would keep the log's timestamps ahead permanently.
+ * <p>If the previous leader's wall clock was ahead, the log's largest timestamp can lie in the future. This clock then
+ * starts from that timestamp and keeps advancing. Stopping the clock until the wall clock catches up would be wrong:
+ * all commands would get the same timestamp, and no key would expire in the meantime.
  *
- * <p>This is a hybrid clock as in Kulkarni et al., "Logical Physical Clocks" (2014), with the monotonic clock in place
- * of the logical component. Only the group's event loop may use this class, except that {@link #aheadMillis()} is
- * thread-safe.
+ * <p>While this clock is ahead of the wall clock, this clock runs slightly slow, so that the wall clock eventually
+ * catches up. Without the slowdown, a single leader whose wall clock was set too far ahead would keep the log's
+ * timestamps in the future permanently.
+ *
+ * <p>This clock is a hybrid clock as in Kulkarni et al., "Logical Physical Clocks" (2014). The monotonic clock takes
+ * the place of the paper's logical component.
+ *
+ * <p>{@link #aheadMillis()} is thread-safe. All other methods may be called only on the group's event loop.
  */
 public final class GroupClock {
 
     /**
-     * While this clock is ahead of the wall clock, it loses one millisecond in every {@code SLOWER} milliseconds, so
-     * that the wall clock catches up. As a side effect, a key with a time to live of several hours then expires some
-     * minutes late.
+     * Sets how much this clock slows down while it is ahead of the wall clock. This clock loses one millisecond in
+     * every {@code SLOWER} milliseconds, so that the wall clock catches up. As a side effect of the slowdown, a key
+     * with a time to live of several hours expires some minutes late.
      */
     private static final long SLOWER = 16;
 

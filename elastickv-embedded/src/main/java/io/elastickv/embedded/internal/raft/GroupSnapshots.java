@@ -41,8 +41,8 @@ public interface GroupSnapshots {
     void shareNoFiles();
 
     /**
-     * Verifies a checkpoint and, if it is intact, deletes the older checkpoints. This method blocks, so it must run on
-     * a background thread.
+     * Verifies a checkpoint. If the checkpoint is intact, deletes all older checkpoints. This method blocks and must
+     * therefore run on a background thread.
      *
      * @return the checkpoints that remain usable, newest first; {@code newest} is missing if it is damaged
      * @throws RuntimeException if the files cannot be read or deleted
@@ -53,8 +53,8 @@ public interface GroupSnapshots {
      * Starts fetching a snapshot from the replica on {@code node}. The snapshot is made durable locally and prepared
      * for installation. This method is called on the group's event loop and does not block.
      *
-     * @param leastIndex the minimum index that the snapshot must include, because the other replica has compacted its
-     *     log up to this index
+     * @param leastIndex the lowest log index that the snapshot must reach. The other replica has compacted its log up
+     *     to this index, so it can no longer send those entries.
      * @param callback receives the outcome, on any thread
      */
     void fetch(String node, long leastIndex, FetchCallback callback);
@@ -63,15 +63,16 @@ public interface GroupSnapshots {
     void cancelFetch();
 
     /**
-     * Returns the index up to which the log may be compacted without affecting the replicas that are fetching, or have
-     * just fetched, a snapshot from this replica. Returns {@link Long#MAX_VALUE} if there are no such replicas. May be
-     * called from any thread.
+     * Returns the highest index up to which snapshot transfers allow the log to be compacted. A replica that is
+     * fetching a snapshot from this replica, or has just fetched one, still needs the log entries that follow the
+     * snapshot. If there is no such replica, the result is {@link Long#MAX_VALUE}. May be called from any thread.
      */
     long pinnedIndex();
 
     /**
-     * Records that the replica on {@code node} is receiving entries from this leader's log again. If that replica has
-     * fetched a snapshot, this leader need not delay log compaction any longer on account of that snapshot.
+     * Records that the follower on {@code node} is receiving entries from this leader's log again. After a follower has
+     * fetched a snapshot, the leader delays log compaction to keep the entries that follow the snapshot. This call ends
+     * that delay for the follower.
      */
     void follows(String node);
 

@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * Controls when a group is ticked. An active group receives every tick of its event loop, whereas a quiescent group is
- * ticked only at its next deadline. This class is used only on the group's event loop.
+ * Controls when a Raft group receives timer ticks from its event loop. An active group receives every tick. A quiescent
+ * group (an idle group whose heartbeats are suspended) receives a tick only at its next deadline. This class is used
+ * only on the group's event loop.
  */
 final class GroupTimer {
 

@@ -14,9 +14,9 @@ public interface GroupTransport {
     void send(String peer, int groupId, RaftMessage message);
 
     /**
-     * Sends a message on the bulk connection, which is the separate connection for large messages. The message is
-     * queued behind the earlier bulk messages to the same peer. The default implementation is for transports that have
-     * a single connection.
+     * Sends a message on the bulk connection, which is a separate connection for large messages. The message is queued
+     * behind the earlier bulk messages to the same peer. A transport that has only one connection can use the default
+     * implementation.
      *
      * @return false if the message was dropped because the send queue is full
      */

@@ -4,16 +4,18 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.Role;
 
 /**
- * Detects the short periods in which a group has no leader because the leadership is being transferred or this replica
- * is campaigning. During these periods, requests should wait instead of being rejected. The caller of a rejected
- * request would not know which replica to try next, and its retry delay would be longer than the wait for the new
- * leader. This class is used only on the group's event loop.
+ * Detects the short periods in which requests should wait for a new leader instead of being rejected. Such a period
+ * occurs while the leadership is being transferred, and while this replica is campaigning. This class is used only on
+ * the group's event loop.
+ *
+ * <p>Waiting for the new leader is faster than rejecting a request. After a rejection, the caller would not know which
+ * replica to try next. The caller's retry delay would also be longer than the wait for the new leader.
  */
 final class LeaderGap {
 
     /**
-     * The maximum time for which requests are held, which is many times the duration of a leadership transfer. After
-     * this time, requests fail because there is no leader.
+     * The maximum time for which requests wait for a new leader. A leadership transfer takes only a small fraction of
+     * this time. If there is still no leader after this time, the requests fail.
      */
     static final long MOST_NANOS = 200_000_000L;
 
@@ -46,8 +48,8 @@ final class LeaderGap {
     }
 
     /**
-     * Returns whether reads should wait because the next leader is not known yet. A leader still serves reads while it
-     * is transferring its leadership.
+     * Returns whether reads should wait because the next leader is not known yet. A leadership transfer alone does not
+     * make reads wait, because the old leader still serves reads during the transfer.
      */
     boolean holdsReads(long nowNanos) {
         return open && nowNanos - openedNanos < MOST_NANOS;

@@ -10,18 +10,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a group's leadership to its preferred leader, which the placement driver chooses so that leaders stay spread
- * across the nodes. In a new group, the preferred leader campaigns first. When the preferred leader's node returns
- * after an outage, the current leader transfers the leadership back after a delay. This class is used only on the
- * group's event loop.
+ * Moves a Raft group's leadership to the group's preferred leader. The placement driver (the component that assigns
+ * replicas to nodes) chooses the preferred leaders so that leaders stay spread across the nodes. This class is used
+ * only on the group's event loop.
+ *
+ * <p>In a new group, the preferred leader campaigns first. When the preferred leader's node returns after an outage,
+ * the current leader waits for some time and then transfers the leadership back.
  */
 final class LeaderPreference {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderPreference.class);
 
     /**
-     * The time for which the preferred leader must be reachable before the leadership is transferred back. The delay
-     * keeps the leadership away from a flapping node.
+     * How long the group's preferred leader must be reachable again before the current leader transfers the leadership
+     * back to it. The delay prevents transfers to a node that keeps disconnecting and reconnecting.
      */
     private static final long HAND_BACK_AFTER_NANOS = 3_000_000_000L;
 
@@ -37,15 +39,17 @@ final class LeaderPreference {
     private static final long LONGEST_PAUSE_AFTER_SPLIT_NANOS = 8_000_000L;
 
     /**
-     * The initial delay between election attempts, except in a group that a shard split has just created. The other
-     * replicas may start at any time, so the delay starts short and then doubles.
+     * The initial delay between election attempts. The group's other replicas may start at any time, so the delay is
+     * short at first and then doubles. A group that a shard split has just created uses
+     * {@link #PAUSE_AFTER_SPLIT_NANOS} instead.
      */
     private static final long FIRST_PAUSE_NANOS = 20_000_000L;
 
     private static final long LONGEST_PAUSE_NANOS = 160_000_000L;
     /**
-     * The time for which the preferred leader waits after a restart before it campaigns. The delay exceeds the
-     * heartbeat interval, so if the group already has a leader, that leader has contacted this replica by then.
+     * How long the group's preferred leader waits after a restart before it campaigns. The delay is longer than the
+     * heartbeat interval. If the group already has a leader, the restarted replica therefore receives a heartbeat first
+     * and does not campaign.
      */
     private static final long CAMPAIGN_AFTER_RESTART_NANOS = 150_000_000L;
 
@@ -101,8 +105,8 @@ final class LeaderPreference {
     }
 
     /**
-     * Returns the time of the next election attempt if there is still no leader, or {@link Long#MIN_VALUE} if no
-     * attempt needs to be scheduled.
+     * Returns the time at which this replica will campaign again if the group still has no leader. Returns
+     * {@link Long#MIN_VALUE} if the caller need not schedule another election attempt.
      */
     long campaignAgainNanos() {
         // A candidate is waiting for votes and needs no extra timer. The event loop's periodic ticks are frequent
@@ -134,8 +138,9 @@ final class LeaderPreference {
 
     private void handBack() {
         if (core.role() != Role.LEADER || selfNode.equals(preferredNode)) {
-            // Only the current leader transfers the leadership back to the preferred leader, so cancel this replica's
-            // timer. A new leader starts its own timer when it learns that the preferred leader's node is reachable.
+            // This replica has no leadership to hand back to the preferred leader, so cancel the hand-back timer. If
+            // another replica is the leader, that replica starts its own timer when it learns that the preferred
+            // leader's node is reachable.
             handBackAtNanos = NEVER;
             return;
         }

@@ -29,9 +29,11 @@ public final class Leadership {
     }
 
     /**
-     * Transfers the leadership to the replica on {@code node}, provided that the replica can take over immediately.
-     * Proposals are blocked during a transfer, so a target that lags or has just lost its data directory would stall
-     * all writes. A new leader also cannot serve requests until it has applied its log.
+     * Transfers the leadership to the replica on {@code node}, but only if that replica can take over immediately.
+     *
+     * <p>A transfer to a replica that is not ready would stall all writes, because proposals are blocked during a
+     * transfer. A replica is not ready if it lags behind or has just lost its data directory. The replica must also
+     * have applied nearly its whole log, because a new leader serves no requests until its log is applied.
      *
      * @param appliedIndex the applied index that the target replica has reported, or a negative value if it has no
      *     state
@@ -91,9 +93,11 @@ public final class Leadership {
     }
 
     /**
-     * Campaigns immediately, and retries until the group has a leader. The preferred leader of a newly formed group
-     * calls this method. Retries are needed because the other replicas may not have started yet. A retry cannot disrupt
-     * the group, because each campaign begins with a pre-vote.
+     * Starts an election campaign immediately, and retries until the group has a leader. The preferred leader of a
+     * newly formed group calls this method.
+     *
+     * <p>The first campaign can fail because the other replicas may not have started yet. Retrying cannot disrupt the
+     * group, because each campaign begins with a pre-vote.
      */
     public void campaign() {
         if (group.serves()) {
@@ -103,11 +107,11 @@ public final class Leadership {
 
     /**
      * Makes this replica the leader of a group that a shard split has just created, without an election. The split
-     * assigns the new group's first term to one replica. If the term was assigned to another replica, this replica
-     * campaigns as in {@link #campaignAfterSplit()}.
+     * names one replica as the leader of the new group's first term. If the split named a different replica, this
+     * replica campaigns instead, as in {@link #campaignAfterSplit()}.
      *
-     * <p>Only the process that led the parent shard and appended the split entry to its log may call this method. A
-     * node that has restarted since then must not call it.
+     * <p>The caller must be the process that, as leader of the shard being split, appended the split command to the
+     * shard's log. If the node has restarted since that append, the node must not call this method.
      */
     public void leadAfterSplit() {
         if (!group.serves()) {
@@ -122,8 +126,9 @@ public final class Leadership {
     }
 
     /**
-     * Notifies the leader of a new group that this replica has been created and can receive entries. This method is for
-     * a group that a shard split has just created, whose first leader may start before the other replicas exist.
+     * Notifies the leader of a new group that this replica now exists and can receive entries. Use this method in a
+     * group that a shard split has just created. In such a group, the first leader may start before the other replicas
+     * exist.
      */
     public void announceAfterSplit() {
         if (group.serves()) {
@@ -132,9 +137,11 @@ public final class Leadership {
     }
 
     /**
-     * Campaigns like {@link #campaign()}, but with shorter retry delays. After a shard split, the replica that is meant
-     * to lead the new group calls this method. Short delays suit this case, because requests are already waiting for a
-     * leader, and the group's other replicas are created at about the same time as this one.
+     * Campaigns like {@link #campaign()}, but with shorter retry delays. After a shard split, the intended leader of
+     * the new group calls this method.
+     *
+     * <p>The retry delays after a split are short for two reasons. Requests are already waiting for a leader, and all
+     * replicas of the new group are created at about the same time.
      */
     public void campaignAfterSplit() {
         if (group.serves()) {

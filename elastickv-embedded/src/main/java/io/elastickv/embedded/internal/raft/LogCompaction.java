@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class LogCompaction {
 
     /**
-     * A follower that has been silent for this long does not delay compaction. The value exceeds any heartbeat
-     * interval.
+     * How long a follower may be silent before the leader stops keeping log entries for that follower during
+     * compaction. The value is longer than any heartbeat interval.
      */
     private static final long FOLLOWING_NANOS = 2_000_000_000L;
 
@@ -30,13 +30,19 @@ final class LogCompaction {
     }
 
     /**
-     * Discards log entries that a checkpoint covers. Unless {@code pressing} is true, at least two checkpoints must be
-     * stored, only the entries up to the oldest checkpoint are discarded, and the compaction is skipped if it would
-     * discard entries that an active follower still needs. A single checkpoint is enough if
-     * {@link GroupCheckpoints#keepOnlyNewest} has verified it.
+     * Discards log entries that a checkpoint covers. When {@code pressing} is false, these rules apply:
      *
-     * @param pressing whether the log must stop growing. If true, the followers' progress is ignored. If the newest
-     *     checkpoint also covers the whole log, the log is compacted up to that checkpoint.
+     * <ul>
+     *   <li>If {@link GroupCheckpoints#keepOnlyNewest} has verified the newest checkpoint, the entries up to that
+     *       checkpoint are discarded.
+     *   <li>Without a verified checkpoint, at least two checkpoints must be stored, and only the entries up to the
+     *       oldest checkpoint are discarded.
+     *   <li>If an active follower still needs any of the entries to be discarded, the whole compaction is skipped.
+     * </ul>
+     *
+     * @param pressing whether the log urgently has to stop growing. If true, entries are discarded even if followers
+     *     still need them. If true and the newest checkpoint covers the whole log, the log is compacted up to that
+     *     checkpoint.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();
@@ -56,8 +62,9 @@ final class LogCompaction {
     }
 
     /**
-     * Returns the highest index up to which the log can be compacted without discarding entries that an active follower
-     * or a snapshot transfer still needs. If {@code pressing} is true, the followers are ignored.
+     * Returns the highest index up to which the log may be compacted. The limit protects the entries that active
+     * followers and snapshot transfers still need. If {@code pressing} is true, only the snapshot transfers are
+     * considered.
      */
     private long floor(boolean pressing) {
         long floor = Long.MAX_VALUE;

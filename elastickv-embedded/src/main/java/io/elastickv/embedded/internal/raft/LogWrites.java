@@ -12,15 +12,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a group's log writes that are in progress. Until a write is durable, the messages that acknowledge the write
- * are held back, and a leader does not count its own copy of the entries toward a majority. This class is used only on
- * the group's event loop.
+ * Tracks a group's log writes that are not durable yet. This class is used only on the group's event loop. Two things
+ * wait until a log write is durable:
+ *
+ * <ul>
+ *   <li>The replica sends the messages that acknowledge the write.
+ *   <li>A leader counts its own copy of the written entries toward a majority.
+ * </ul>
  */
 final class LogWrites {
 
     /**
-     * Describes one pending log write of a group: the term and vote that the write contains, its last entry, and the
-     * messages that may be sent only after the write is durable.
+     * Describes one log write of a group that is not durable yet. The description has the term and vote being written,
+     * and the last entry being written. It also has the messages that must wait until the write is durable.
      */
     static final class DurabilityMark {
         private @Nullable HardState hardState;
@@ -76,8 +80,8 @@ final class LogWrites {
         }
         if (mark != null) {
             if (commitIndex > loggedCommitIndex) {
-                // The commit index is only a hint that lets a restart replay entries immediately, so it is written only
-                // together with other records.
+                // The commit index is written only when other records have to be written anyway. The stored commit
+                // index is merely a hint, which lets a restarted replica apply the committed entries immediately.
                 loggedCommitIndex = commitIndex;
                 batch.logBatch().addCommit(group.groupId(), commitIndex);
             }
@@ -92,7 +96,8 @@ final class LogWrites {
     }
 
     /**
-     * Adds a record which states that the log continues after an installed snapshot, whose entries are all committed.
+     * Adds a log record which states that a snapshot was installed. The record means that the log continues after the
+     * snapshot, and that all entries in the snapshot are committed.
      */
     void addInstalled(Snapshot snapshot, EventLoop.LoopBatch batch) {
         addBase(snapshot, batch);
@@ -100,8 +105,9 @@ final class LogWrites {
     }
 
     /**
-     * Adds a log record which states that the replica again has every entry that it has acknowledged. A replica that
-     * acknowledges entries before they are synced can lose them in a power failure.
+     * Adds a log record which states that the replica has recovered its lost entries. A replica that acknowledges
+     * entries before syncing them to disk can lose those entries in a power failure. The record means that no
+     * acknowledged entry is missing any more.
      */
     void addMemoryRecovered(EventLoop.LoopBatch batch) {
         batch.logBatch().addMemoryRecovered(group.groupId());
@@ -114,8 +120,8 @@ final class LogWrites {
     }
 
     /**
-     * Holds a message back until all writes added so far are durable. Returns false, without holding the message, if
-     * they are already durable.
+     * Holds a message back until all log writes added so far are durable. If those writes are already durable, the
+     * message is not held and this method returns false.
      */
     boolean hold(Outbound outbound) {
         DurabilityMark last = marks.peekLast();

@@ -1,10 +1,13 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * Builds and parses the IDs that identify replicas within a group. An ID has the form {@code node@key}. The key is a
- * text that no other current or former replica of the group has. If a replica is wiped, or is removed and re-created on
- * the same node, it gets a new key. It is then a different member and does not inherit the earlier replica's votes and
- * acknowledgements. The key may be omitted in a group whose members never change.
+ * Builds and parses the IDs that identify replicas within a Raft group. An ID has the form {@code node@key}. The key is
+ * a string that is unique among all current and former replicas of the group. A group whose members never change may
+ * omit the key.
+ *
+ * <p>A replica gets a new key when its data is wiped, and when it is removed and re-created on the same node. With the
+ * new key, the replica is a different member of the group. The new member does not inherit the earlier replica's votes
+ * and acknowledgements.
  */
 public final class MemberId {
 

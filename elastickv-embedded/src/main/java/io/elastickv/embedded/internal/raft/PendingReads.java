@@ -12,9 +12,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a group's linearizable reads in progress. The reads of one event-loop iteration share a request for a read
- * index. They wait first for the read index and then until the state machine has applied that index. This class is used
- * only on the group's event loop.
+ * Tracks a group's linearizable reads in progress. All reads of one event-loop iteration share one request for a read
+ * index (Raft's ReadIndex). A read first waits for the read index, and then waits until the state machine has applied
+ * the log up to that index. This class is used only on the group's event loop.
  */
 public final class PendingReads {
 
@@ -38,8 +38,8 @@ public final class PendingReads {
     }
 
     /**
-     * Requests one read index for all reads that were added since the last call. {@code request} receives the context
-     * that identifies the answer.
+     * Requests one read index for all reads that were added since the last call. This method calls {@code request} with
+     * a number, the context, which later identifies the answer to the request.
      */
     public void submit(LongConsumer request, long nowNanos) {
         if (waitingToAsk.isEmpty()) {

@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back a group's proposals for a bounded time, so that the leaders of several groups can be observed while none
- * of their logs changes. During a freeze, proposals wait instead of failing, and reads continue. This class is used
- * only on the group's event loop.
+ * Holds back a Raft group's proposals for a limited time, which is called a freeze. By freezing several groups, a
+ * caller can examine the leaders of those groups while none of the logs changes. During a freeze, proposals wait
+ * instead of failing, and reads continue. This class is used only on the group's event loop.
  *
- * <p>A freeze normally ends with {@link #thaw}. It also ends when its time limit expires, when the leadership is lost,
- * or when the replica stops. A requester that crashes therefore cannot block the group.
+ * <p>A freeze (a pause in proposals) normally ends when the requester calls {@link #thaw}. Each freeze also has a time
+ * limit, so a requester that crashes cannot block the group. Losing the leadership or stopping the replica ends the
+ * freeze too.
  */
 public final class ProposalFreeze {
 
@@ -17,7 +18,10 @@ public final class ProposalFreeze {
     private long deadlineNanos;
     private boolean settled;
 
-    /** Returns whether proposals must wait. Ends the freeze first if its time limit has expired. */
+    /**
+     * Returns whether proposals must wait because a freeze (a pause in proposals) is active. If the time limit of the
+     * freeze has expired, this method first ends the freeze.
+     */
     public boolean holds(long nowNanos) {
         if (callback != null && nowNanos - deadlineNanos >= 0) {
             breakUp(settled ? "the freeze has timed out" : "the pending log entries were not applied in time");
@@ -25,7 +29,10 @@ public final class ProposalFreeze {
         return callback != null;
     }
 
-    /** Starts a freeze, unless this replica is not the leader or another freeze is active. */
+    /**
+     * Starts a freeze, during which new proposals wait. The freeze starts only if this replica is the leader and no
+     * other freeze is active.
+     */
     public void begin(boolean leads, long nowNanos, long maxNanos, FreezeCallback listener) {
         if (!leads) {
             listener.broken("the replica does not lead");

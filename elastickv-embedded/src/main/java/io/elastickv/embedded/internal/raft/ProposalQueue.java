@@ -72,9 +72,9 @@ final class ProposalQueue {
             try {
                 outcome = core.propose(payloads);
             } catch (RuntimeException | Error e) {
-                // The exception will stop the replica. The remaining proposals are put back into the queue, so that
-                // they are rejected when the replica stops. Rejecting them is safe, because none of them has been
-                // written or sent.
+                // The exception will stop the replica. Put the remaining proposals back into the queue, because a
+                // stopping replica rejects all queued proposals. Rejecting the remaining proposals is safe, because
+                // they have been neither written to the log nor sent to another replica.
                 waiting.addAll(0, batch.subList(from, batch.size()));
                 throw e;
             }
@@ -101,7 +101,10 @@ final class ProposalQueue {
         pending.add(new Pending(index, term, callback));
     }
 
-    /** Completes the proposal at the applied entry's index. The proposal fails if a different entry has replaced it. */
+    /**
+     * Completes the proposal that was appended at the index of the applied entry. If the applied entry is not the
+     * proposed entry, the proposal was overwritten and fails.
+     */
     void applied(LogEntry entry, @Nullable Object result, @Nullable String leader) {
         Pending head;
         while ((head = pending.peek()) != null && head.index <= entry.index()) {
@@ -120,10 +123,12 @@ final class ProposalQueue {
     }
 
     /**
-     * Reports an unknown outcome for all uncommitted proposals after this replica has lost the leadership, because the
-     * next leader may either commit or overwrite their entries. A caller can safely retry, because its client session
-     * prevents a command from being applied twice. Committed proposals are completed normally when their entries are
-     * applied.
+     * Reports an unknown outcome for all uncommitted proposals, because this replica has lost the leadership. The next
+     * leader may either commit or overwrite the uncommitted entries. Proposals that are already committed complete
+     * normally when their entries are applied.
+     *
+     * <p>After an unknown outcome, the caller can safely retry the command. The caller's client session prevents a
+     * command from being applied twice.
      */
     void leadershipLost(long commitIndex) {
         Pending last;

@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.raft;
 
 /**
- * One node's replica of a replicated log, as the router, the lock table and backups use it. Each replication engine
- * implements this interface (ADR 0048). The replica applies committed commands to its {@link StateMachine} on its event
- * loop, and calls all callbacks on that loop.
+ * One node's replica of a replicated log. The request router, the lock table and backups access a replica through this
+ * interface, and each replication engine implements the interface (ADR 0048).
+ *
+ * <p>Each replica runs on an event loop. On that loop, the replica applies committed commands to its
+ * {@link StateMachine} and calls all callbacks.
  *
  * <p>All methods must be called on the event loop, unless they are documented as thread-safe.
  */
@@ -21,7 +23,10 @@ public interface Replica {
     /** Returns whether the replica is running, which means that it has neither failed nor been closed. */
     boolean serves();
 
-    /** Signals that a request is waiting for the group. An engine that suspends idle groups resumes this group. */
+    /**
+     * Signals that a request is waiting for this replica's group. If the replication engine has suspended the group
+     * because the group was idle, the engine resumes the group.
+     */
     default void wake() {}
 
     /** Returns the timestamp that this replica assigns to commands as leader, in milliseconds since the epoch. */
@@ -50,9 +55,9 @@ public interface Replica {
     void read(ReadCallback callback);
 
     /**
-     * Holds back proposals until {@link #thaw} is called, for at most {@code maxNanos}. {@code callback} is notified
-     * once all earlier entries have been applied. Only a leader can be frozen, and only one freeze can be active at a
-     * time.
+     * Freezes the group, which means that new proposals wait. The freeze lasts until {@link #thaw} is called, but at
+     * most {@code maxNanos}. {@code callback} is notified once all entries from before the freeze have been applied.
+     * Only a leader can be frozen, and only one freeze can be active at a time.
      */
     void freeze(long maxNanos, FreezeCallback callback);
 
@@ -60,7 +65,8 @@ public interface Replica {
      * Ends a freeze and resumes the proposals.
      *
      * @param token the token that was passed to {@link FreezeCallback#frozen}
-     * @return whether the group was frozen without interruption, and in the same term, until this call
+     * @return whether the freeze (the pause in proposals) lasted without interruption until this call, and the Raft
+     *     term did not change during that time
      */
     boolean thaw(long token);
 }

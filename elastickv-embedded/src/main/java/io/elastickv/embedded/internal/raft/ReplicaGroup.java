@@ -31,18 +31,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of a Raft group. This class drives a {@link RaftCore}, which performs no I/O itself. It passes events to
- * the core and performs the actions that the core requests, which are called effects. It writes entries to the log,
- * sends messages, applies committed entries to the state machine, returns results to proposers, writes checkpoints, and
- * installs snapshots. Messages that depend on a log write, such as votes, are held back until the write is durable.
+ * One replica of a Raft group. The Raft algorithm is in {@link RaftCore}, which performs no I/O. This class passes
+ * events to the core and performs the following actions for the core, which the code calls effects:
+ *
+ * <ul>
+ *   <li>writing entries to the log
+ *   <li>sending messages
+ *   <li>applying committed entries to the state machine, and returning the results to the proposers
+ *   <li>writing checkpoints and installing snapshots
+ * </ul>
+ *
+ * <p>A message that depends on a log write, such as a vote, is held back until the write is durable.
  *
  * <p>The core and the transport identify members by their {@linkplain MemberId member IDs}. All other components
  * identify members by node name.
  *
- * <p>All methods must be called on the group's event loop, unless they are documented as thread-safe. An exception in
- * {@link StateMachine#apply} or in the core, or a failed log write, stops the replica permanently, so that it neither
- * votes nor acknowledges entries. If a checkpoint cannot be written or a snapshot cannot be fetched, the replica
- * continues with its current state.
+ * <p>All methods must be called on the group's event loop, unless they are documented as thread-safe.
+ *
+ * <p>Three failures stop the replica permanently: an exception in {@link StateMachine#apply}, an exception in the Raft
+ * core, and a failed log write. A stopped replica neither votes nor acknowledges entries. A failure to write a
+ * checkpoint or to fetch a snapshot does not stop the replica, which continues with its current state.
  */
 public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker {
 
@@ -158,16 +166,17 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     }
 
     /**
-     * Returns whether the group is quiescent, which means that it is idle, all replicas are up to date, and its regular
-     * ticks are suspended. Thread-safe.
+     * Returns whether the group is quiescent. In a quiescent group, there is no work, all replicas are up to date, and
+     * the periodic timer ticks are suspended. Thread-safe.
      */
     public boolean isQuiescent() {
         return timer.isSuspended();
     }
 
     /**
-     * Resumes the heartbeats and election timers if the group is quiescent (idle, without heartbeats). This method is
-     * called when a request is waiting for the group, so that the group detects a failed leader.
+     * Resumes the group's heartbeats and election timers if they were suspended because the group was idle. This method
+     * is called when a request is waiting for the group. The group needs the timers to detect that its leader has
+     * failed.
      */
     @Override
     public void wake() {
@@ -177,9 +186,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     }
 
     /**
-     * Runs {@code task} once the followers' {@link #progress()} is up to date. Normally the task runs immediately. If
-     * this replica leads a quiescent group (an idle group without heartbeats), the heartbeats are resumed first, and
-     * the task waits for the followers' responses.
+     * Runs {@code task} once {@link #progress()} has current information about the followers. Normally the task runs
+     * immediately. The leader of an idle group may have suspended its heartbeats, however. In that case the leader
+     * first resumes the heartbeats, and the task runs after the followers have responded.
      */
     public void whenProgressIsCurrent(Runnable task) {
         if (serves() && !core.isProgressCurrent()) {
@@ -223,9 +232,11 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     }
 
     /**
-     * Returns the exception that stopped this replica because the group continued without entries that this replica
-     * considers committed. The replica must then discard its log and state before it is reopened. Returns null if the
-     * log and the state can be reused. Thread-safe.
+     * Returns the exception that stopped this replica if the replica's data is no longer valid, or null if its log and
+     * state can be reused. Thread-safe.
+     *
+     * <p>A replica's data becomes invalid when the rest of the group continues without entries that the replica
+     * considers committed. The replica must then discard its log and its state before it is reopened.
      */
     public @Nullable HistoryReplacedException replaced() {
         return replaced;
@@ -436,8 +447,8 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     void guarded(Runnable step) {
         try {
             if (core.isQuiescent()) {
-                // While the group is quiescent (idle, without heartbeats), no periodic tick advances the core's clock.
-                // Update the clock before running the operation.
+                // An idle group with suspended heartbeats receives no periodic ticks, so the Raft core's clock may be
+                // out of date. Update the clock before running the operation.
                 core.tick(loop.nowNanos(), clockMillis());
             }
             step.run();
@@ -466,9 +477,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // Install the snapshot only after the log writes that the core requested earlier have been added to the
-                // batch. Installing adds a record of the snapshot to the log, and that record must follow those writes,
-                // so that the log has the same order of events as the Raft core.
+                // The log must record events in the order in which the Raft core saw them. Installing a snapshot adds a
+                // record to the log. The snapshot is therefore installed only after the core's earlier log writes have
+                // been added to the batch.
                 install(incoming, batch);
                 carryOutAll(batch);
             }
@@ -566,8 +577,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         Snapshot snapshot = incoming.snapshot();
         try (incoming) {
             if (!core.acceptsSnapshot(snapshot.index())) {
-                // The snapshot no longer fits. For example, the state machine may have advanced past the snapshot
-                // during the fetch, and must not be rolled back.
+                // The fetched snapshot can no longer be installed. For example, the state machine may have advanced
+                // past the snapshot during the fetch. Installing the snapshot would then roll the state machine back,
+                // which is not allowed.
                 core.snapshotFailed();
                 return;
             }

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param firstIndex the index of the first entry in the log
  * @param checkpoints the retained checkpoints, newest first
  * @param bytesSinceCheckpoint the approximate size of the log entries that were applied after the newest checkpoint
- * @param stateLost whether the replica lacks a checkpoint for the entries that were compacted from its log; the replica
- *     serves no requests until it has installed a snapshot from the leader
- * @param memoryLost whether the replica may have lost the unsynced tail of its log; it does not take part in elections
- *     until it has recovered those entries
+ * @param stateLost whether the replica has lost part of its state: entries were compacted from its log, and no
+ *     checkpoint contains those entries. The replica then serves no requests until it has installed a snapshot from the
+ *     leader.
+ * @param memoryLost whether the replica may have lost its newest log entries because they had not been synced to disk.
+ *     Until the lost entries are recovered, the replica does not take part in elections.
  */
 public record ReplicaStatus(
         Role role,

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import java.util.List;
 
 /**
- * The information about applied entries and checkpoints with which a replica starts. The replica's Raft algorithm
- * ({@code RaftCore}) is created with its own initial state, which is not part of this record.
+ * Describes which entries a replica has already applied, and which checkpoints it has, when the replica starts. The
+ * initial state of the Raft algorithm is not part of this record, and is passed to {@code RaftCore} separately.
  *
  * @param appliedTerm the term of the last entry that the state machine contains, or 0 if it contains none
  * @param snapshots the checkpoints from which the log can be replayed, newest first

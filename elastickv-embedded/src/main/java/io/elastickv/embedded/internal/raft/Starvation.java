@@ -7,9 +7,11 @@ import java.util.function.LongSupplier;
  * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
  * spends much more time waiting for a CPU than running.
  *
- * <p>An event loop that is starved of CPU time should write to the Raft log itself instead of handing the write to the
- * log's writer thread. That thread would have to wait for a CPU too, and waking it would consume scarce CPU time. Only
- * the event loop's thread may use this class.
+ * <p>An event loop that is short of CPU time should write the Raft log on its own thread. Handing the write to the
+ * log's writer thread would not help, because the writer thread would have to wait for a CPU too. Waking the writer
+ * thread would also consume scarce CPU time.
+ *
+ * <p>Only the event loop's thread may use this class.
  */
 final class Starvation {
 
@@ -19,13 +21,18 @@ final class Starvation {
      */
     private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** An event loop is starved if its time spent waiting for a CPU exceeds its CPU time by this factor. */
+    /**
+     * The threshold for CPU starvation. An event loop is starved if it waits for a CPU more than {@code RATIO} times as
+     * long as it runs on a CPU.
+     */
     private static final int RATIO = 2;
 
     /**
-     * How long the event loop continues to count as starved of CPU time after a measurement has detected starvation.
-     * The result is kept because the next measurements can miss the starvation: if the thread waits for a CPU at the
-     * end of a blocking system call, that wait looks like part of the call.
+     * How long the event loop still counts as starved of CPU time after a measurement has detected starvation.
+     *
+     * <p>The result of a measurement is kept because the following measurements can miss the starvation. A thread may
+     * have to wait for a CPU when it returns from a blocking system call. That wait looks like part of the system call,
+     * so it is not counted as starvation.
      */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 

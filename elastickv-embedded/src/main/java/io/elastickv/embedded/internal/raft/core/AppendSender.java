@@ -9,27 +9,34 @@ import java.util.List;
  * Builds the leader's append requests, its heartbeats, and the notices that a follower needs a snapshot (Ongaro, 3.5
  * and 10.2).
  *
- * <p>If a follower's log is known to match, the leader sends append requests without waiting for the responses, up to
- * the limits of an {@link AppendWindow}. If a follower has rejected a request or has not responded in this term, the
- * leader sends one request at a time, called a probe, until it finds where the logs match.
+ * <p>The leader sends entries to a follower in one of two modes:
  *
- * <p>The leader never resends entries because of a timeout, since it cannot distinguish a slow link from a lost
- * message. Instead, it sends an empty append request after the entries, on the same connection. If any of the entries
- * were lost, the follower rejects the empty request, and only then does the leader resend them.
+ * <ul>
+ *   <li>If the follower's log is known to match the leader's log, the leader sends append requests without waiting for
+ *       responses. An {@link AppendWindow} limits the requests in flight.
+ *   <li>If the follower has rejected a request or has not responded in this term, the leader searches for the index at
+ *       which the two logs match. During the search, the leader sends one request at a time, called a probe.
+ * </ul>
  *
- * <p>The leader has two connections to each follower: one for small messages, and a bulk connection for large append
- * requests. The leader detects lost entries by sending an empty append request after them, which the follower rejects
- * if entries are missing. On the connection for small messages, the heartbeats are such requests. Only the bulk
- * connection needs extra ones.
+ * <p>A timeout never makes the leader resend entries, because the leader cannot distinguish a slow link from a lost
+ * message. Instead, the leader sends an empty append request after the entries, on the same connection. If any entries
+ * were lost, the follower rejects the empty request. Only that rejection makes the leader resend the entries.
+ *
+ * <p>The leader has two connections to each follower: a connection for small messages, and a bulk connection for large
+ * append requests. Each connection needs empty append requests, which reveal lost entries because the follower then
+ * rejects them. On the connection for small messages, the heartbeats already serve this purpose. The leader therefore
+ * sends extra empty requests only on the bulk connection.
  */
 final class AppendSender {
 
     private final CoreState s;
 
     /**
-     * The time for which the leader waits before it sends an extra heartbeat to announce a new commit index. If an
-     * append request is sent during this time, that request carries the commit index instead. The delay does not slow
-     * down reads on followers, because a follower learns the commit index from the response to its ReadIndex request.
+     * How long the leader waits before it sends an extra heartbeat to announce a new commit index. If the leader sends
+     * an append request during the wait, that request announces the commit index instead.
+     *
+     * <p>The delayed announcement does not slow down reads on followers. A follower that serves a read learns the
+     * commit index from the response to its ReadIndex request.
      */
     private final long commitNoticeNanos;
 
@@ -65,9 +72,9 @@ final class AppendSender {
     private long heartbeatDueInNanos(Progress peer) {
         long interval = s.config.heartbeatIntervalNanos();
         long sinceSent = s.nowNanos - peer.lastSentNanos;
-        // Heartbeats are aligned to multiples of the interval, so the heartbeats of all groups are sent together and
-        // wake the other node only once. A heartbeat is due no sooner than half an interval after the last message,
-        // which avoids needless heartbeats in busy groups.
+        // Heartbeats are sent at multiples of the heartbeat interval. The heartbeats of all groups therefore leave
+        // together and wake the receiving node only once. However, a heartbeat is never due within half an interval of
+        // the previous message, so busy groups send no needless heartbeats.
         long due = Math.max(interval - Math.floorMod(peer.lastSentNanos, interval), interval / 2) - sinceSent;
         if (peer.reachable && peer.sentCommitIndex < s.commitIndex) {
             due = Math.min(due, commitNoticeNanos - sinceSent);
@@ -119,9 +126,11 @@ final class AppendSender {
     }
 
     /**
-     * Returns whether the follower should be notified that it needs a snapshot. The notice cannot rely on the heartbeat
-     * timer. Each ReadIndex round sends a message that restarts that timer, so under a steady read load the timer never
-     * expires.
+     * Returns whether the leader should now notify the follower that the follower needs a snapshot.
+     *
+     * <p>The snapshot notice has its own timer, because the heartbeat timer may never expire. Each time the leader
+     * confirms its leadership for reads (ReadIndex), it sends a message that restarts the heartbeat timer. Under a
+     * steady read load, those restarts never stop.
      */
     private boolean isSnapshotNoticeDue(Progress peer) {
         return peer.snapshotNoticePending
@@ -141,10 +150,10 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // A heartbeat uses the connection for small messages, so it may overtake the append requests that are still in
-        // flight on the bulk connection. To avoid a rejection, the heartbeat's prevIndex is the last index that the
-        // follower is known to have received. If the leader has compacted that entry, prevIndex is 0, which every log
-        // matches.
+        // Append requests are still in flight on the connection for large messages. The heartbeat uses another
+        // connection and may overtake those requests. The follower would reject a heartbeat that refers to entries that
+        // have not arrived. So prevIndex is the last index that the follower is known to have received. If the leader
+        // has compacted that entry, prevIndex is 0, which matches every log.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -166,10 +175,10 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // This request is a probe, which finds out where the follower's log matches the leader's log. If a
-            // heartbeat overtook the probe, the probe's entries would be sent twice. A probe therefore always uses the
-            // same connection as heartbeats. If its entries are too large for that connection, the probe is sent
-            // without them.
+            // This request is a probe, which tests where the follower's log matches the leader's log. A probe always
+            // uses the same connection as the heartbeats. On another connection, a heartbeat could overtake the probe,
+            // and the probe's entries would then be sent twice. If the entries are too large for the heartbeats'
+            // connection, the probe is sent without entries.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -191,18 +200,19 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // A small request normally uses the connection for small messages. If earlier requests are still in flight on
-        // the bulk connection, the small request must wait for them, so that it does not overtake them. That wait would
-        // also delay any later entries. If the log has later entries to send, the small request therefore uses the bulk
-        // connection, where it does not have to wait.
+        // Large requests use the bulk connection. A small request uses the bulk connection too if two things hold:
+        // earlier requests are in flight there, and more entries are waiting to be sent. On the connection for small
+        // messages, the small request would have to wait for the earlier requests, to keep the order. That wait would
+        // delay all the entries behind it.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;
         }
         AppendRequest append = append(peer.nextIndex - 1, entries);
         if (bulk) {
-            // The request may be queued on the bulk connection for seconds, so it does not replace a heartbeat or the
-            // message of a ReadIndex round. The leader still sends those on the connection for small messages.
+            // A request may wait for seconds on the bulk connection, which carries large messages. The request
+            // therefore cannot serve as a heartbeat or confirm the leadership for reads (ReadIndex). For both purposes,
+            // the leader still sends separate messages on the connection for small messages.
             s.out.sendBulk(peer.name, append);
         } else {
             sendFast(peer, append);

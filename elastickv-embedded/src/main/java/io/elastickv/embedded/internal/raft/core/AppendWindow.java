@@ -6,9 +6,11 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * <p>The leader has two connections to a follower. Small append requests use the fast connection, and large requests
  * use the bulk connection. Each connection preserves order, but a message on one connection can overtake a message on
- * the other. A follower rejects a request that arrives before its predecessors, and the leader would then resend all
- * entries in flight. To avoid this, the leader sends a request on one connection only after all earlier requests on the
- * other connection have arrived.
+ * the other connection.
+ *
+ * <p>Append requests must arrive in order. A follower rejects a request that arrives too early, and the leader then has
+ * to resend all entries in flight. Before the leader switches between its two connections to a follower, it therefore
+ * waits until all earlier requests have arrived.
  */
 final class AppendWindow {
 
@@ -38,12 +40,17 @@ final class AppendWindow {
     private boolean draining;
 
     /**
-     * Whether the leader is waiting for a backlog on the bulk connection (the connection for large messages) to clear.
-     * The leader assumes a backlog in two cases: the send queue was full, or the connection may still hold earlier
-     * append requests that the follower will reject.
+     * Whether the leader is waiting for a backlog to clear on the bulk connection, which carries large messages. The
+     * leader assumes a backlog in two cases:
      *
-     * <p>In this state, the leader sends one append request at a time, always on the bulk connection. The connection
-     * preserves order, so the arrival of that request proves that the backlog is gone.
+     * <ul>
+     *   <li>The transport's send queue was full.
+     *   <li>The bulk connection may still hold earlier append requests that the follower will reject.
+     * </ul>
+     *
+     * <p>While the leader waits for a backlog on the bulk connection to clear, it sends one append request at a time,
+     * always on that connection. The connection preserves order. When the request arrives, everything before it has
+     * therefore left the connection, and the backlog is gone.
      */
     private boolean recovering;
 
@@ -109,8 +116,9 @@ final class AppendWindow {
     }
 
     /**
-     * Records that an append request is being sent. If earlier requests are still in flight on the other connection
-     * (fast or bulk), the request is refused, because the requests could arrive out of order.
+     * Records that an append request is being sent, unless the request could arrive out of order. The leader has two
+     * connections to the follower, one for small requests and one for large (bulk) requests. While earlier requests are
+     * in flight on one connection, this method refuses a request for the other connection.
      *
      * @param endIndex the index of the last entry in the request
      * @param viaBulk whether the request uses the bulk connection
@@ -120,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // This request must wait, because earlier requests are still in flight on the other connection. If it is
-            // large, stop sending until the earlier small requests have arrived. If it is small, keep trying to send
-            // it: further entries may make it large, and it can then follow the earlier large requests on their
-            // connection (the bulk connection) without waiting.
+            // This request must wait, because earlier requests are in flight on the other of the two connections (small
+            // and bulk). For a large request, stop sending until the earlier small requests have arrived. For a small
+            // request, keep trying, because new entries may make the request large. A large request can follow the
+            // earlier large requests on the bulk connection without waiting.
             draining = viaBulk;
             return false;
         }
@@ -164,8 +172,8 @@ final class AppendWindow {
     }
 
     /**
-     * Removes the append requests after {@code prevIndex}, which the transport dropped because its send queue was full,
-     * and pauses the sending.
+     * Handles append requests that the transport dropped because its send queue was full. Removes the requests after
+     * {@code prevIndex} from this window, and pauses sending.
      */
     void refused(long prevIndex, long nowNanos) {
         while (count > 0 && endIndexes[(head + count - 1) % endIndexes.length] > prevIndex) {
@@ -189,8 +197,9 @@ final class AppendWindow {
 
     /**
      * Returns the nanoseconds until the retry timer expires, or {@link Long#MAX_VALUE} if the timer is not running.
-     * When the timer expires, the leader checks whether a large append request was lost, and resumes sending if a full
-     * send queue had paused it.
+     *
+     * <p>When the retry timer expires, the leader checks whether a large append request was lost. If sending was paused
+     * because the send queue was full, the leader also resumes sending.
      */
     long retryDueInNanos(long nowNanos) {
         return paused || hasBulkInFlight() ? retryAtNanos - nowNanos : Long.MAX_VALUE;

@@ -6,29 +6,36 @@ import java.util.List;
 /**
  * Counts the votes that a candidate has received, and decides whether the candidate is elected.
  *
- * <p>A candidate always needs a majority, so that each term has at most one leader. Raft also relies on that majority
- * to prove that the new leader has every committed entry: at least one of the voters has acknowledged the entry, still
- * stores it, and rejects every candidate that lacks it (Ongaro, 3.6.3).
+ * <p>A candidate always needs the votes of a majority, so that each term has at most one leader.
  *
- * <p>A voter that may have lost the tail of its log (see {@link LogLossRecovery}) votes only if the operator has
- * accepted data loss. Such a voter might vote for a candidate that lacks committed entries, because the voter may have
- * lost those entries too. A majority alone is then not enough.
+ * <p>In Raft, the majority also proves that the new leader has every committed entry (Ongaro, 3.6.3). For each
+ * committed entry, at least one voter in the majority has acknowledged the entry and still stores it. That voter would
+ * not vote for a candidate that lacks the entry.
  *
- * <p>With its vote, such a voter reports the highest term from which it may have lost entries. A voter counts as
- * <em>uncertain</em> for a term if it voted for the candidate and may have lost entries of that term. For each reported
- * term, one of these two conditions must hold in addition to the majority:
+ * <p>A majority of votes is not enough if a voter may have lost the tail of its log (see {@link LogLossRecovery}). The
+ * voter may have lost committed entries, and would then not notice that the candidate lacks those entries too. A voter
+ * with such a loss votes only if the operator has accepted data loss.
+ *
+ * <p>Each vote reports the highest term from which the voter may have lost log entries. A voter is <em>uncertain</em>
+ * about a term if it voted for the candidate and may have lost entries of that term. The candidate needs a majority,
+ * and for each reported term one of these two conditions must also hold:
  *
  * <ul>
  *   <li>The candidate has a majority even without the uncertain voters (those that may have lost entries).
- *   <li>So many voters are uncertain that the rest of the group's voters are not a majority. No further vote could then
- *       give the candidate a majority without uncertain voters, so waiting is pointless. The group continues from the
- *       candidate's log, and any entries that this log lacks are lost.
+ *   <li>So many voters are uncertain (may have lost entries) that all other voters together are less than a majority.
+ *       Waiting for more votes is then pointless, because a majority without uncertain voters is impossible. The group
+ *       continues from the candidate's log, and any entries that the candidate lacks are lost.
  * </ul>
  *
- * <p>If the candidate's last entry has term T, it does not matter that a voter may have lost entries from terms before
- * T. The leader of term T was elected under the rules of this class, so it had all committed entries of earlier terms,
- * unless they had already been given up as lost. The candidate's log matches that leader's log up to an entry of term
- * T, so the candidate has those earlier entries too.
+ * <p>A voter's lost entries do not matter if they are from terms before T, where T is the term of the candidate's last
+ * entry. The candidate is known to have the committed entries of those earlier terms:
+ *
+ * <ul>
+ *   <li>The leader of term T was elected under the rules of this class. Except for entries that had already been given
+ *       up as lost, that leader had all committed entries from terms before T.
+ *   <li>The candidate has an entry of term T. Up to that entry, the candidate's log is identical to the log of the
+ *       leader of term T, so it includes the entries from earlier terms.
+ * </ul>
  */
 final class Ballot {
 
@@ -68,8 +75,8 @@ final class Ballot {
     }
 
     /**
-     * Returns whether waiting for more votes is pointless, because either every voter has voted for the candidate or
-     * the votes prove that the candidate has all committed entries.
+     * Returns whether the candidate has no reason to wait for more votes. The result is true if every voter has voted
+     * for the candidate. It is also true if the votes already prove that the candidate has all committed entries.
      */
     boolean isComplete(long lastTerm) {
         return votes().size() == members.voters() || provesAllCommitted(lastTerm);

@@ -10,8 +10,10 @@ import java.util.Set;
 
 /**
  * The members of a Raft group (Ongaro, chapter 4). A member is either a voter or a learner. A learner receives the log
- * but does not count toward any majority (4.2.1). A configuration changes by one member at a time, so the majorities of
- * two consecutive configurations always overlap (4.1). Instances are immutable.
+ * but does not count toward any majority (4.2.1). Instances are immutable.
+ *
+ * <p>A configuration changes by one member at a time, so the majorities of two consecutive configurations always
+ * overlap (Ongaro, 4.1).
  *
  * <p>Log entries and checkpoints store a configuration in the following big-endian format:
  *
@@ -22,9 +24,9 @@ import java.util.Set;
  * u16  number of learners, then for each learner: u16 length, UTF-8 name
  * </pre>
  *
- * @param version the number of changes that led to this configuration, which is 0 for the group's initial
- *     configuration. Of two committed configurations, the newer one has the larger version. The index of the log entry
- *     cannot serve this purpose, because log compaction discards the index.
+ * @param version the number of membership changes that led to this configuration. The group's initial configuration has
+ *     version 0. Comparing versions shows which of two committed configurations is newer. The log index of a
+ *     configuration cannot be used for that comparison, because log compaction discards the index.
  * @param voters the voting members, without duplicates
  * @param learners the non-voting members, without duplicates; a learner must not also be a voter
  */

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks the configurations in the log. These are the base configuration, which precedes the first entry, and all
- * configuration entries, whether committed or not. This class mirrors every change to the log, so truncating an entry
- * also removes its configuration.
+ * Tracks the configurations (member lists) in the Raft log. This class holds the base configuration, which was in
+ * effect before the log's first entry. It also holds all configuration entries in the log, whether committed or not.
+ * When the log is truncated, the configurations in the removed entries are removed here too.
  */
 final class Configurations {
 
@@ -49,9 +49,9 @@ final class Configurations {
     }
 
     /**
-     * Returns whether {@code member} is a voter in any configuration that could be the latest committed one. The local
-     * commit index may lag behind the leader's, so this method checks the configuration at {@code commitIndex} and all
-     * later configurations.
+     * Returns whether {@code member} may be a voter in the group's latest committed configuration. The local commit
+     * index may lag behind the leader's, so the latest committed configuration is not known for certain. This method
+     * therefore checks the configuration at {@code commitIndex} and all later configurations.
      */
     boolean mayBeVoter(String member, long commitIndex) {
         if (at(commitIndex).isVoter(member)) {
@@ -84,9 +84,9 @@ final class Configurations {
      * after {@code index} have been discarded too.
      */
     void install(long index, Configuration configuration, boolean suffixKept) {
-        // A snapshot has an empty configuration only if its creator had seen no membership change since the group
-        // began. In that case the configuration that this member already knows for the start of its log is still
-        // correct.
+        // A snapshot has an empty configuration only if the group's membership had never changed when the snapshot was
+        // created. In that case, keep the configuration that this member already has for the start of its log, because
+        // that configuration is still correct.
         Configuration known = configuration.equals(Configuration.EMPTY) ? base : configuration;
         inLog.removeIf(at -> !suffixKept || at.index <= index);
         base = known;

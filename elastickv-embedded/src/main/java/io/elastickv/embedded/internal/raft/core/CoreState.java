@@ -19,14 +19,14 @@ final class CoreState {
     final ReadRounds reads;
     /** The leader lease that this member holds while it is the leader. */
     final LeaderLease lease;
-    /** The promise that this member, as a follower, has given to support another member's leader lease. */
+    /** This member's promise, given as a follower, not to vote for another candidate while the leader's lease lasts. */
     final LeasePromise promise;
 
     long nowNanos;
     /**
-     * The time that is used to check and grant leader leases. It was read from the clock after the core received its
-     * latest event. The value is valid only while {@link #clockRead} is true, which is the case during a call to
-     * {@link RaftCore#takeEffects(long)}.
+     * The clock reading that is used to check and grant leader leases. The clock was read after the Raft core received
+     * its latest event. The reading is valid only during a call to {@link RaftCore#takeEffects(long)}, when
+     * {@link #clockRead} is true.
      */
     long readNanos;
 
@@ -75,9 +75,14 @@ final class CoreState {
     }
 
     /**
-     * Returns whether this member may have granted a leader lease before its restart, that is, promised a leader not to
-     * vote for other candidates. That is possible if leader leases are enabled, the member's stored term is above 0,
-     * and the group has or once had another member.
+     * Returns whether this member may have granted a leader lease before its restart. Granting a lease means promising
+     * the leader not to vote for other candidates. The result is true if all of these conditions hold:
+     *
+     * <ul>
+     *   <li>Leader leases are enabled.
+     *   <li>The member's stored term is above 0.
+     *   <li>The group has or once had another member.
+     * </ul>
      */
     boolean mayHavePromised() {
         Configuration latest = configurations.latest();
@@ -132,8 +137,8 @@ final class CoreState {
     }
 
     /**
-     * Records that a snapshot at {@code index} has replaced the state machine. The whole log is discarded unless
-     * {@code suffixKept} is true, in which case the entries after {@code index} remain.
+     * Records that a snapshot at {@code index} has replaced the state machine's state. If {@code suffixKept} is true,
+     * the log entries after {@code index} remain. If {@code suffixKept} is false, the whole log is discarded.
      */
     void installSnapshot(long index, long term, Configuration configuration, boolean suffixKept) {
         if (suffixKept) {
@@ -155,14 +160,18 @@ final class CoreState {
         return appliedIndex < log.firstIndex() - 1;
     }
 
-    /** Records that this member has recovered from the loss of the tail of its log, so that it may vote again. */
+    /**
+     * Records that this member has recovered the entries that were lost from the tail of its log. The member may now
+     * vote again.
+     */
     void markRecovered() {
         loss = new LogLoss(0, loss.accepted());
     }
 
     /**
-     * Returns whether this member's state is still the state with which a shard split creates a new group. In that
-     * state, the member is a follower that knows no leader, its log has no entries, and its term has not advanced.
+     * Returns whether this member is still in the initial state of a group that a shard split has created. In the
+     * initial state, the member is a follower and knows no leader. The log has no entries, and the term has not
+     * advanced.
      */
     boolean isFreshlySplit() {
         return election.role() == Role.FOLLOWER
@@ -182,12 +191,17 @@ final class CoreState {
      * to throw.
      *
      * <p>The leader may lack committed entries because an operator accepted data loss and the group continued without
-     * those entries. This method returns a {@link HistoryReplacedException} in two cases: this member may have lost the
-     * tail of its own log, or an operator has accepted data loss on this member. That exception permits replacing this
-     * member's data with the leader's data.
+     * those entries. In the following two cases, this method returns a {@link HistoryReplacedException}, which permits
+     * replacing this member's data with the leader's data:
      *
-     * <p>In all other cases the cause may be a serious fault. This method then returns a plain
-     * {@link IllegalStateException}, and no data may be discarded.
+     * <ul>
+     *   <li>This member may have lost the tail of its own log.
+     *   <li>An operator has accepted data loss on this member.
+     * </ul>
+     *
+     * <p>If this member's log is intact and no operator has accepted data loss on this member, the missing entries may
+     * indicate a serious fault. This method then returns a plain {@link IllegalStateException}, and no data may be
+     * discarded.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

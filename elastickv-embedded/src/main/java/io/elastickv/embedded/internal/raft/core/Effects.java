@@ -6,15 +6,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actions that a {@link RaftCore} requests from its host, which is the code that drives the core and performs its
- * I/O. In logical order, the host writes the term and vote ({@link #persist()}) and then the new entries
- * ({@link #appends()}) to the log, sends the {@link #messages()}, applies the committed entries, and answers reads.
+ * The actions that a {@link RaftCore} asks its caller to perform, because the core performs no I/O itself. The caller
+ * is also called the host. The actions have this logical order:
  *
- * <p>The core owns this object and its lists. It has two {@code Effects} instances, which
- * {@link RaftCore#takeEffects()} returns in turn. A returned instance stays valid during the next call to that method
- * and becomes invalid with the call after that. The core's caller may therefore pass new events to the core while the
- * caller is still executing the actions in this instance. The Raft messages in the lists are immutable and may be
- * retained for longer.
+ * <ul>
+ *   <li>Write the term and vote ({@link #persist()}) to the log.
+ *   <li>Write the new entries ({@link #appends()}) to the log.
+ *   <li>Send the {@link #messages()}.
+ *   <li>Apply the committed entries.
+ *   <li>Answer reads.
+ * </ul>
+ *
+ * <p>The Raft core owns and reuses this object and its lists. The core has two {@code Effects} instances, which
+ * {@link RaftCore#takeEffects()} returns in turn. An instance that call N returns stays valid until call N + 2. The
+ * caller may therefore pass new events to the core while still executing the actions in this instance.
+ *
+ * <p>The Raft messages in the lists are immutable. The caller may keep the messages even after the core has reused the
+ * lists.
  */
 public final class Effects {
 
@@ -23,11 +31,12 @@ public final class Effects {
      *
      * @param to the name of the receiving member
      * @param message the message
-     * @param afterDurable whether the message must wait until all terms, votes and entries that the core has output so
-     *     far are durable, including those in the same {@code Effects}. If that write fails, the message must never be
-     *     sent. Other messages are sent immediately, in parallel with the disk write (Ongaro, 10.2.1).
-     * @param bulk whether the message must use the connection for large messages, behind the earlier messages on that
-     *     connection to the same peer
+     * @param afterDurable whether the message must wait for the disk. If true, all terms, votes and entries that the
+     *     core has output so far must be durable first, including those in the same {@code Effects}. If that disk write
+     *     fails, the message must never be sent. If false, the message is sent immediately, in parallel with the disk
+     *     write (Ongaro, 10.2.1).
+     * @param bulk whether the message must use the connection for large messages. On that connection, the message must
+     *     be queued behind the earlier messages to the same peer.
      */
     public record Outbound(String to, RaftMessage message, boolean afterDurable, boolean bulk) {}
 
@@ -94,8 +103,8 @@ public final class Effects {
     Effects() {}
 
     /**
-     * Returns the term and vote to make durable, or null if they have not changed. They must be written before
-     * {@link #appends()}.
+     * Returns the term and vote that must be made durable, or null if neither has changed. The term and vote must be
+     * written before the entries from {@link #appends()}.
      */
     public @Nullable HardState persist() {
         return persist;
@@ -180,8 +189,8 @@ public final class Effects {
     }
 
     /**
-     * Adds an entry to the entries that must be written to the log. Any previously added entries at the same or a later
-     * index are dropped, because the new entry replaces them before they have been written.
+     * Adds an entry to the list of entries that must be written to the log. If the list already has entries at the same
+     * or a later index, those entries are dropped without being written. The new entry replaces the dropped entries.
      */
     void append(LogEntry entry) {
         while (!appends.isEmpty() && appends.get(appends.size() - 1).index() >= entry.index()) {

@@ -148,8 +148,8 @@ final class ElectionState {
 
     /**
      * Returns the first election timeout after this member starts. If the settings name a preferred leader, that member
-     * gets a shorter timeout than the others, so that it usually campaigns first. Later timeouts ignore this
-     * preference, and Raft's safety never depends on the preference.
+     * gets a shorter first timeout than the other members, so it usually campaigns first. Later timeouts are chosen
+     * without regard to the preferred leader. Raft's safety never depends on which member is preferred.
      */
     private long firstTimeout() {
         long timeout = config.electionTimeoutNanos();

@@ -11,18 +11,20 @@ import org.jspecify.annotations.Nullable;
 final class Elections {
 
     /**
-     * The number of election timeouts without a leader after which a learner campaigns too, because the learner may
-     * have entries that the voters lack. See {@link #isLastResort}.
+     * The number of election timeouts without a leader after which even a learner (a non-voting member) campaigns. The
+     * learner may have entries that the voters lack, and may then be the only member that can be elected. See
+     * {@link #isLastResort}.
      */
     private static final int LEARNER_CAMPAIGN_TIMEOUTS = 4;
 
     /**
-     * How long a candidate may wait for the responses of all voters, in election timeouts since it last knew a leader.
+     * How long a candidate may wait for all voters to respond. The wait is measured in election timeouts, counted from
+     * the last time that the candidate knew a leader.
      *
-     * <p>Normally, votes from a majority prove that the candidate has all committed entries. That proof can fail if
-     * some of those voters may have lost the tail of their logs. Only in that case does the candidate wait for the
-     * remaining voters, because one of them may still have the lost entries. When the wait ends, the election proceeds
-     * without the voters that have not responded.
+     * <p>A candidate waits for more than a majority only if some voters in that majority may have lost the tail of
+     * their logs. Their votes then may not prove that the candidate has all committed entries. A voter that has not
+     * responded yet may still have the lost entries. When the wait ends, the election proceeds without the missing
+     * voters.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -75,11 +77,11 @@ final class Elections {
      * Returns whether this member may be elected. All of these conditions must hold:
      *
      * <ul>
-     *   <li>The member is a voter, a former voter whose removal may be uncommitted, or a learner that has known no
-     *       leader for a long time.
+     *   <li>The member has a role that may campaign. Voters have such a role, and so do former voters whose removal may
+     *       still be uncommitted. A learner qualifies only after a long time without a known leader.
      *   <li>The member's state machine reflects all entries that compaction has removed from its log.
-     *   <li>The member is allowed to vote. A member that may have lost the tail of its log is normally not; see
-     *       {@link #mayVote}.
+     *   <li>The member is allowed to vote. Normally, a member that may have lost the tail of its log is not allowed to
+     *       vote; see {@link #mayVote}.
      * </ul>
      */
     private boolean mayCampaign() {
@@ -89,11 +91,12 @@ final class Elections {
     /**
      * Returns whether a configuration entry that may still be uncommitted removes this member (Ongaro, 4.2.2).
      *
-     * <p>A member that is being removed must still be able to campaign. Suppose that the entry that removes the member
-     * is only in that member's own log. The other members may need its vote to elect a leader, but it rejects them
-     * because their logs are shorter. The group then gets a leader only if this member campaigns.
+     * <p>A member that is being removed must still be able to campaign. Suppose that only member A's log contains the
+     * entry that removes A. The other members may need A's vote to elect a leader. A refuses to vote for them, because
+     * A's log is longer than their logs. The group then gets a leader only if A campaigns.
      *
-     * <p>If elected, this member leads until its removal is committed, and does not count itself in majorities.
+     * <p>If a member that is being removed wins the election, it leads until its removal is committed. During that
+     * time, the member does not count itself in majorities.
      */
     private boolean isBeingRemoved() {
         return s.configurations.latestIndex() > s.commitIndex
@@ -107,22 +110,24 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>Another member campaigns. Its configuration lists the learner as a voter, so it needs the learner's vote.
-     *       The learner has not received that configuration, so it still considers itself a learner.
+     *   <li>Another member campaigns. In the candidate's configuration, the learner has already been promoted to a
+     *       voter, so the candidate needs the learner's vote. The learner has not received that configuration and does
+     *       not know of the promotion.
      *   <li>The learner rejects the candidate, because the learner's log is longer. Unless the learner itself
      *       campaigns, no leader is elected.
      * </ol>
      *
-     * <p>A learner that campaigns does not count its own vote. It needs a majority of the voters in its configuration,
-     * which is all that Raft requires (Ongaro, 4.2.2). If the learner wins, it commits the entries in its log and then
-     * transfers the leadership to a voter.
+     * <p>A campaigning learner (a non-voting member) does not count its own vote. The learner needs the votes of a
+     * majority of the voters in the learner's configuration. Raft requires nothing more (Ongaro, 4.2.2). After winning,
+     * the learner commits the entries in its log and then transfers the leadership to a voter.
      */
     private boolean isLastResort() {
         return quietTimeouts > LEARNER_CAMPAIGN_TIMEOUTS && s.members.self() >= 0;
     }
 
     private boolean mayVote() {
-        // A sole voter has no peer from which it could recover lost entries, so its remaining log is authoritative.
+        // The group's only voter may vote even after losing log entries. No peer could supply the lost entries, so the
+        // voter's remaining log is authoritative.
         boolean alone = s.members.voters() == 1 && s.members.selfVotes();
         return !s.loss.isLost() || alone || s.loss.accepted() || s.rules.votesWithoutMemory();
     }
@@ -132,8 +137,8 @@ final class Elections {
         long boundNanos = s.promise.bindsForNanos(s.config.self(), s.nowNanos);
         if (boundNanos > 0) {
             // This member has promised not to campaign while the leader's lease lasts, so extend the election timer
-            // beyond the end of the lease. The other members have made the same promise, and theirs expire at about the
-            // same time. To avoid a split vote, each member extends its timer by a different amount.
+            // beyond the end of the lease. The other members have made the same promise, and all promises expire at
+            // about the same time. To avoid a split vote, each member extends its timer by a different amount.
             long interval = s.config.heartbeatIntervalNanos();
             s.election.expireAfter(boundNanos + interval / 2 + turn() * interval, s.nowNanos, interval / 4);
             return;
@@ -167,8 +172,8 @@ final class Elections {
     }
 
     /**
-     * Becomes the leader without an election. This succeeds only in a group that a shard split has just created, and
-     * only on the member that the split chose as the leader of the first term.
+     * Makes this member the leader without an election, if two conditions hold. A shard split must have just created
+     * the group. The split must also have named this member as the leader of the first term.
      *
      * @return whether this member became the leader
      */

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The follower's side of log replication (Ongaro, 3.5). The follower stores the entries that the leader sends and
- * acknowledges them once they are durable. The replication state in this class refers to the leader of the current term
- * and is reset when the leader changes.
+ * Implements the follower's side of log replication (Ongaro, 3.5). The follower stores the entries that the leader
+ * sends, and acknowledges the entries once they are durable. The replication state in this class applies only to the
+ * current leader, and is reset when the leader changes.
  */
 final class Follower {
 
@@ -31,8 +31,8 @@ final class Follower {
     private long grantedRequest;
 
     /**
-     * Whether the entry just before the log's first entry is the last entry of a snapshot from another member. Only a
-     * snapshot that was installed since the last restart counts.
+     * Whether the log starts directly after a snapshot that this member received from another member. The value is true
+     * only if the snapshot was installed since the last restart.
      */
     private boolean baseIsInstalled;
 
@@ -62,17 +62,21 @@ final class Follower {
     }
 
     /**
-     * Returns whether all entries that this member considers committed, in its log or in a snapshot, are known to match
-     * the current leader's entries. A mismatch is possible if an operator has forced the group to continue despite lost
-     * data. The member may serve reads from its state machine only if the result is true.
+     * Returns whether this member's committed entries are known to match the current leader's entries. The check covers
+     * both the entries in the log and the entries in a snapshot. The member may serve reads from its state machine only
+     * if the result is true.
+     *
+     * <p>Committed entries can differ between members if an operator has forced the group to continue despite lost
+     * data.
      */
     boolean agrees() {
         return verifiedIndex >= s.commitIndex || s.rules.takesCommittedForAgreed();
     }
 
     /**
-     * Returns whether this member cannot check that its committed entries match the leader's entries, because the
-     * leader's append requests cover only indexes that this member has already compacted.
+     * Returns whether this member is unable to check that its committed entries match the leader's entries. The check
+     * is impossible while the leader's append requests cover only entries that this member has already compacted from
+     * its log.
      */
     boolean isInDoubt() {
         return inDoubt && !agrees();
@@ -119,9 +123,10 @@ final class Follower {
         }
         leaderCommitIndex = Math.max(leaderCommitIndex, m.commitIndex());
         advanceCommit();
-        // Normally, the response waits until the entries are durable. It is sent earlier only to answer a heartbeat, to
-        // confirm the sender's leadership for a read (ReadIndex), to show that this member is alive while its disk is
-        // slow, or when this member has already compacted all indexes in the request.
+        // Normally, the response waits until the entries are durable. The response is sent earlier in four cases. (1)
+        // The request is a heartbeat. (2) The leader needs its leadership confirmed for a read (ReadIndex). (3) The
+        // disk is slow, and this member must show that it is alive. (4) This member has already compacted all indexes
+        // in the request.
         if (m.entries().isEmpty()
                 || ackableIndex() >= end
                 || !seen
@@ -136,9 +141,13 @@ final class Follower {
     }
 
     /**
-     * Checks that the local log matches the leader's log at {@code prevIndex}, and therefore at all earlier indexes
-     * (Ongaro, 3.5). If the local entry at {@code prevIndex} is missing, or differs and is uncommitted, prepares a
-     * response that rejects the request.
+     * Checks that the local log matches the leader's log at {@code prevIndex}. A match at that index implies a match at
+     * all earlier indexes (Ongaro, 3.5). This method prepares a rejection of the request in two cases:
+     *
+     * <ul>
+     *   <li>The local log has no entry at {@code prevIndex} yet.
+     *   <li>The local entry at {@code prevIndex} is uncommitted and differs from the leader's entry.
+     * </ul>
      */
     private boolean verifyPrefix(AppendRequest m) {
         long known = s.log.termAt(m.prevIndex());
@@ -197,10 +206,11 @@ final class Follower {
      * Handles a mismatch between the leader's entry and the local entry at {@code index}. If the local entry is not
      * committed, the mismatch is normal and this method returns false.
      *
-     * <p>If the leader's request conflicts with a committed local entry, the Raft core normally stops with an
-     * exception. The only harmless case is a conflict with the last entry of a snapshot that this member received from
-     * another member. The snapshot may come from a newer leader and the request from a deposed one, so this member
-     * ignores the request and sends no response.
+     * <p>If an append request conflicts with a committed local entry, the Raft core normally stops with an exception.
+     *
+     * <p>A conflict is harmless only if the local entry is the last entry of a snapshot that came from another member.
+     * The snapshot may come from a newer leader, and the append request from a leader that has since been replaced.
+     * This member therefore ignores the request and sends no response.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -244,20 +254,22 @@ final class Follower {
     }
 
     /**
-     * Records that the log has been compacted. The entry just before the log's first entry now belongs to a checkpoint
-     * that this member wrote itself, and not to a snapshot from another member.
+     * Records that the log has been compacted. The log now starts after a checkpoint that this member wrote itself, and
+     * no longer after a snapshot from another member.
      */
     void compacted() {
         baseIsInstalled = false;
     }
 
     /**
-     * Records that a snapshot was installed. If a leader is known and this member has not lost the tail of its log, the
-     * snapshot's entries are treated as matching that leader's log and are acknowledged.
+     * Records that a snapshot was installed. Normally, this member then assumes that the snapshot's entries match the
+     * leader's log, and acknowledges the entries. The member skips both steps if no leader is known, or if the member
+     * has lost the tail of its log.
      *
-     * <p>Acknowledging the snapshot's entries is safe even if the leader that this member knows is already deposed, and
-     * a newer leader committed some of those entries. The deposed leader cannot use the acknowledgement to commit
-     * different entries at those indexes, because the majority that elected the newer leader rejects its requests.
+     * <p>Acknowledging a snapshot to an outdated leader is safe, even if a newer leader committed some of the
+     * snapshot's entries. The outdated leader cannot use the acknowledgement to commit different entries at those
+     * indexes. To commit, the outdated leader needs a majority, and the majority that elected the newer leader rejects
+     * the outdated leader's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -269,8 +281,9 @@ final class Follower {
     }
 
     /**
-     * Sends an unsolicited acknowledgement to the first leader of a group that a split has created. All members of such
-     * a group start with the same log, so this member's log is known to match the leader's log.
+     * Sends an acknowledgement to the first leader of a group that a shard split has created, without waiting for an
+     * append request. All members of such a group start with the same log. This member therefore already knows that its
+     * log matches the leader's log.
      */
     void greet(String leader) {
         long begin = s.log.lastIndex();
@@ -278,12 +291,13 @@ final class Follower {
     }
 
     /**
-     * Grants the requested leader lease by promising not to vote for another member for the duration of the lease. This
-     * member counts the duration from now, while the leader counts it from its earlier request, so the promise outlasts
-     * the lease.
+     * Grants the requested leader lease: this follower promises not to vote for another member for the duration of the
+     * lease. The follower counts the duration from now. The leader counts the same duration from the earlier time when
+     * it sent the request. The promise therefore ends after the lease ends.
      *
-     * <p>The promise is not stored on disk. After a restart, the stored term is the only sign that this member may have
-     * given a promise. A promise is therefore given only if the current term is durable.
+     * <p>A follower does not store its promise not to vote on disk. After a restart, only the stored term shows that
+     * the follower may have given a promise. The follower therefore gives a promise only after the current term is
+     * durable.
      */
     private void grantLease(String leader) {
         if (s.clockRead

@@ -3,8 +3,9 @@ package io.elastickv.embedded.internal.raft.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current term and the vote in that term, which must be durable before the member acts on them (Ongaro, figure
- * 3.1). Both values are stored in one record, so a crash cannot persist only one of them. The term never decreases.
+ * A member's current term and the member's vote in that term. Both values must be durable before the member acts on
+ * them (Ongaro, figure 3.1). The two values are stored in one record, so a crash cannot leave only one value on disk.
+ * The term never decreases.
  *
  * @param term the latest term that this member has seen, or 0 if it has seen none
  * @param votedFor the name of the candidate that this member voted for in this term, or null

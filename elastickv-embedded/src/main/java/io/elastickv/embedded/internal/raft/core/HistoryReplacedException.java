@@ -1,9 +1,12 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * Thrown when an operator has accepted data loss and the group has continued without entries that this member considers
- * committed. The member must discard its log and its state machine, but keep its term and vote. It then restarts,
- * marked as having lost acknowledged entries (see {@link LogLoss}), and receives all data from the leader.
+ * Thrown when the group has continued without entries that this member considers committed, because an operator
+ * accepted data loss.
+ *
+ * <p>To rejoin the group after this exception, the member must discard its log and its state machine, but keep its term
+ * and vote. The member then restarts with a {@link LogLoss}, which marks it as having lost acknowledged entries.
+ * Finally, the member receives all data from the leader.
  */
 public final class HistoryReplacedException extends IllegalStateException {
 
@@ -17,8 +20,8 @@ public final class HistoryReplacedException extends IllegalStateException {
     }
 
     /**
-     * Returns the highest term whose entries this member loses by discarding its log. The member must restart with this
-     * value as its {@link LogLoss#upToTerm}.
+     * Returns the highest term of the entries that are lost when this member discards its log. When the member
+     * restarts, {@link LogLoss#upToTerm} must be set to this value.
      */
     public long upToTerm() {
         return upToTerm;

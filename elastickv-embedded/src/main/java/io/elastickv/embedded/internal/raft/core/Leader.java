@@ -22,13 +22,17 @@ final class Leader {
     /** A proposal counts as small if its size is below {@code 1 / SMALL_PART} of the limit on uncommitted bytes. */
     private static final int SMALL_PART = 64;
     /**
-     * Small proposals may exceed the limit on uncommitted bytes by the fraction {@code 1 / RESERVED_PART}. Even if
-     * large values have reached the limit, the leader therefore still accepts small writes and the command for a shard
-     * split that would reduce the load.
+     * Sets the extra room for small proposals, which may exceed the limit on uncommitted bytes by the fraction
+     * {@code 1 / RESERVED_PART}. When large values have used up the limit, the leader thus still accepts small writes.
+     * The leader also still accepts a command to split the shard, which would reduce the load.
      */
     private static final int RESERVED_PART = 8;
 
-    /** A new learner replays a complete log of up to this many times the limit on replays, instead of a snapshot. */
+    /**
+     * The factor by which a log may exceed the replay limit and still be replayed in full. The replay limit
+     * ({@link RaftCore#limitReplays}) is the number of entries that a new learner should have to replay. If no entry
+     * has been compacted and the log is within this factor, the learner receives the whole log instead of a snapshot.
+     */
     private static final int REPLAY_MARGIN = 4;
 
     private final CoreState s;
@@ -99,9 +103,9 @@ final class Leader {
                 return false; // The transfer target did not respond, so let the voters elect a leader.
             }
         }
-        // The TimeoutNow message to the target of a leadership transfer may have been lost, so it is repeated. The
-        // repetition cannot use the heartbeat timer, because under a steady read load the messages that confirm reads
-        // keep resetting that timer.
+        // The TimeoutNow message, which tells the target of a leadership transfer to start an election, may have been
+        // lost, so the leader repeats it. The heartbeat timer cannot trigger the repetition. Every message that
+        // confirms a read restarts the heartbeat timer, so under a steady read load that timer never expires.
         boolean askAgain = transferTarget != null
                 && transferAsked
                 && s.nowNanos - transferAskedNanos >= s.config.heartbeatIntervalNanos();
@@ -113,8 +117,8 @@ final class Leader {
     }
 
     /**
-     * Returns whether this is a suitable moment to suspend the heartbeats and election timers of an idle group. The
-     * leader must have no pending work. If it has peers, its next heartbeat must also be due, because by then the
+     * Returns whether now is a suitable time to suspend the heartbeats and election timers of an idle group. The leader
+     * must have no pending work. If the group has other members, the next heartbeat must also be due. By that time, the
      * responses to the previous heartbeat should have arrived.
      */
     boolean isOnlyHeartbeatDue() {
@@ -148,8 +152,8 @@ final class Leader {
         }
         if (s.log.lastIndex() > s.log.durableIndex()
                 && s.log.cachedBytes() + bytes > s.config.maxCachedEntryBytes() + most) {
-            // The followers are committing faster than the local disk can write, and unwritten entries cannot be
-            // evicted from memory.
+            // The followers are committing entries faster than the leader's own disk can write them. The unwritten
+            // entries accumulate, because an entry cannot be evicted from memory before it is written.
             return new Proposal.Overloaded();
         }
         long first = s.log.lastIndex() + 1;
@@ -219,8 +223,13 @@ final class Leader {
     }
 
     /**
-     * Returns whether this leader is not a voter in the committed configuration. This happens if the leader has removed
-     * itself, or if it is a learner that campaigned because the voters could not elect a leader.
+     * Returns true if the committed configuration does not list this leader as a voter. A leader can be a non-voter for
+     * two reasons:
+     *
+     * <ul>
+     *   <li>The leader has removed itself from the group.
+     *   <li>The leader is a learner that campaigned because the voters could not elect a leader.
+     * </ul>
      */
     private boolean isNoVoter() {
         return !s.members.selfVotes() && s.configurations.latestIndex() <= s.commitIndex;
@@ -241,8 +250,9 @@ final class Leader {
     }
 
     /**
-     * Decides how new the snapshot of a learner with an empty log must be. The decision is not renewed while the
-     * learner fetches the snapshot, because the snapshot of a busy shard would then never be new enough.
+     * Chooses the lowest index that a snapshot must reach for a learner whose log is empty. The chosen index stays
+     * fixed while the learner fetches the snapshot. In a busy shard, an index that kept advancing would make every
+     * snapshot too old by the time it arrived.
      */
     private void limitReplay(Progress learner) {
         long limit = replayLimit.getAsLong();
@@ -273,8 +283,8 @@ final class Leader {
         }
         s.setCommitIndex(index);
         if (index >= termStartIndex) {
-            // This leader has committed an entry of its term, so its log defines the group's history. Even if it lost
-            // entries earlier, it has nothing left to recover.
+            // This leader has committed an entry of its own term, so the leader's log now defines the group's history.
+            // Any entries that the leader lost earlier no longer need to be recovered.
             s.markRecovered();
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
@@ -287,8 +297,8 @@ final class Leader {
     }
 
     /**
-     * Commits the log up to {@code index}, because a snapshot that was fetched before this member became the leader
-     * contains those entries.
+     * Marks the log up to {@code index} as committed, because a snapshot contains those entries. This member fetched
+     * the snapshot before it became the leader.
      */
     void snapshotCommits(long index) {
         if (index > s.commitIndex) {
@@ -297,8 +307,8 @@ final class Leader {
     }
 
     /**
-     * Resets the progress of a follower that has lost the tail of its log, and sends it the index up to which it must
-     * recover.
+     * Handles a follower's report that the tail of its log is lost. The leader resets its record of the follower's
+     * progress, and replies with the index up to which the follower must catch up.
      */
     void onMemoryLost(String from, int ordinal, MemoryLost m) {
         s.replication.forget(ordinal, s.nowNanos);
@@ -328,8 +338,9 @@ final class Leader {
     }
 
     /**
-     * Returns whether the leader lease was valid at the latest clock reading, which was taken after all pending reads
-     * had arrived. If so, no other leader can have been elected by that time.
+     * Returns whether the leader lease was valid when the clock was last read. A valid lease proves that no other
+     * leader had been elected by that time. The proof covers all pending reads, because the clock was read after those
+     * reads had arrived.
      */
     private boolean holdsLease() {
         return s.clockRead
@@ -350,16 +361,17 @@ final class Leader {
     }
 
     void buildMessages() {
-        // If a follower and this leader together are a majority, the follower's ReadIndex request needs no confirmation
-        // from other members. Answer those requests now. Each response carries the wall-clock time that decides whether
-        // a key has expired, and that time must be read after the request has arrived. When the request arrived,
-        // s.wallMillis could still hold an earlier reading, so it was not answered then.
+        // Answer the followers' ReadIndex requests that need no further confirmation, because the requesting follower
+        // and this leader together are a majority. These requests could not be answered on arrival, when s.wallMillis
+        // might have been out of date. Each response carries the wall-clock time that decides whether a key has
+        // expired. That time must be read after the request has arrived.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
-        // A change to the set of voters may have completed the majority for the current ReadIndex round.
+        // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
+        // be a majority.
         confirmRound();
         if (s.reads.anyOnLeader() && s.rules.servesReads(s.commitIndex, termStartIndex) && holdsLease()) {
-            // A valid leader lease proves the leadership, so the reads that are waiting for the current ReadIndex round
-            // need not wait any longer.
+            // A valid leader lease proves that this member is still the leader. The pending reads therefore need not
+            // wait for the followers to confirm the leadership (ReadIndex).
             s.reads.roundConfirmed(s.election.term(), s.out);
             s.reads.answerWaiting(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         }

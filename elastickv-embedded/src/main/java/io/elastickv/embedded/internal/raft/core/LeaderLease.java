@@ -1,22 +1,24 @@
 package io.elastickv.embedded.internal.raft.core;
 
 /**
- * The leader's side of a leader lease (Ongaro, 6.4.1). While a majority of the voters has promised not to elect another
- * member, no later leader can exist. The leader therefore knows every committed entry and can answer reads without a
- * ReadIndex round.
+ * The leader's side of a leader lease (Ongaro, 6.4.1). The leader holds the lease while a majority of the voters has
+ * promised not to elect another member. During that time no newer leader can exist, so the leader knows every committed
+ * entry. The leader can then answer reads without asking the followers to confirm its leadership (ReadIndex).
  *
- * <p>Each append request asks the follower to promise, for a given duration, not to elect another member. The request
- * carries its send time according to the leader's clock. A follower that gives the promise echoes that time in its next
- * response (see {@link LeasePromise}).
+ * <p>Each append request asks the follower to promise not to elect another member for a given duration. The request
+ * contains the time at which the leader sent it, according to the leader's clock. To give the promise, the follower
+ * copies that send time into its next response (see {@link LeasePromise}).
  *
- * <p>The leader measures its lease from the time at which it sent the request. The follower measures its promise from a
- * later time, after the request has arrived, so the lease cannot outlast the promise. The leader uses only 90 % of the
- * duration, because clock rates differ.
+ * <p>A leader's lease always ends before the follower's promise not to elect another member. The leader measures the
+ * lease from the time when it sent the request. The follower starts measuring the promise later, after the request has
+ * arrived. To allow for different clock rates, the leader also uses only 90 % of the duration.
  *
- * <p>A leader releases its lease before it transfers the leadership, because a transfer lets the voters elect the
- * successor despite their promises. The leader does not acquire another lease in the same term, even if the transfer
- * seems to have failed. The reason is that a delayed {@code TimeoutNow} message can still make the successor start an
- * election at any time.
+ * <p>A leader gives up its lease before it transfers the leadership. The lease relies on the voters' promises not to
+ * elect another member, and a transfer lets the voters ignore those promises.
+ *
+ * <p>After starting a leadership transfer, the leader acquires no new lease in the same term, even if the transfer
+ * seems to have failed. The {@code TimeoutNow} message of the transfer may merely be delayed, and can still make the
+ * successor start an election at any time.
  */
 final class LeaderLease {
 
@@ -59,8 +61,9 @@ final class LeaderLease {
     }
 
     /**
-     * Returns the earliest send time that a lease request can have if the followers' promises in reply to it are still
-     * to count at {@code nowNanos}. The result is a timestamp as defined by {@link #requestMicros}.
+     * Returns the send time of the oldest lease request that still counts at {@code nowNanos}. The leader ignores the
+     * followers' replies to older requests, because the lease from those requests has expired. The result is a
+     * timestamp as defined by {@link #requestMicros}.
      */
     long firstGoodMicros(long nowNanos) {
         long over = nowNanos - beganNanos - rules.usableLease(askedMicros() * 1_000);

@@ -4,17 +4,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A follower's promise not to help elect another leader for a limited time. A leader needs such promises to hold a
- * {@link LeaderLease}. Until the promise expires, the follower does not campaign and votes for no member except that
- * leader, even if the leader appears to have failed. Two events end the promise early:
+ * {@link LeaderLease}.
+ *
+ * <p>Until the promise expires, the follower does not campaign, and may vote only for the leader that received the
+ * promise. The promise holds even if that leader appears to have failed. Two events end the promise early:
  *
  * <ul>
  *   <li>The leader starts a leadership transfer. This is safe because the leader always gives up its lease first.
- *   <li>The follower gives a promise to the leader of a later term. This is safe because that leader could be elected
- *       only after the earlier leader's lease had lost the support of a majority.
+ *   <li>The follower gives a new promise to the leader of a later term. Ending the old promise is then safe. The later
+ *       leader could only be elected after the earlier leader's lease had lost the support of a majority.
  * </ul>
  *
- * <p>A follower does not store its promise on disk, so it forgets the promise in a restart. A restarted member that may
- * have given a promise neither votes nor campaigns until the longest possible promise would have expired.
+ * <p>A follower's promise not to vote is not stored on disk, so a restart erases the promise. If a restarted member may
+ * have given a promise, the member assumes the longest possible promise. Until that promise would have expired, the
+ * member neither votes nor campaigns.
  */
 final class LeasePromise {
 
@@ -37,9 +40,9 @@ final class LeasePromise {
     }
 
     /**
-     * Assumes the longest promise that this member may have given before a restart, because promises are not stored on
-     * disk. This member behaves as if it had promised, in {@code latestTerm} or earlier, not to vote until
-     * {@code latestEndNanos}.
+     * Restores, after a restart, the longest promise not to vote that this member may have given. The actual promise is
+     * unknown, because promises are not stored on disk. The assumed promise was given in {@code latestTerm} or earlier,
+     * and lasts until {@code latestEndNanos}.
      */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {
@@ -56,7 +59,12 @@ final class LeasePromise {
 
     /**
      * Handles an election that a leader has started in order to transfer its leadership. This member's promise not to
-     * vote ends if the transferring leader is the one that received the promise, or leads a later term.
+     * vote ends in two cases:
+     *
+     * <ul>
+     *   <li>The transferring leader is the leader that received the promise.
+     *   <li>The transferring leader's term is later than the term of the promise.
+     * </ul>
      *
      * @param electionTerm the term of the election, which is the transferring leader's term plus one
      */

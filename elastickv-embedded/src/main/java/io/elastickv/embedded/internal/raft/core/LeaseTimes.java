@@ -7,8 +7,9 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * @param askedNanos the lease duration that this member requests as leader. A value of 0 disables leader leases, and
  *     the member then does not grant leases to other leaders either.
- * @param longestNanos the longest lease that this member grants as a follower, or has granted before any restart. The
- *     member does not vote for this long after a start, because a lease that it granted earlier may still be valid.
+ * @param longestNanos the longest lease that this member grants as a follower. The value must also cover the leases
+ *     that the member granted before any restart. After starting, the member does not vote for this long, because a
+ *     lease from before the restart may still be valid.
  */
 public record LeaseTimes(long askedNanos, long longestNanos) {
 

@@ -39,7 +39,10 @@ public record LogEntry(long index, long term, EntryKind kind, byte[] payload) {
         return index + ":" + term + ":" + kind + "(" + payload.length + ")";
     }
 
-    /** Returns the size with which this entry counts toward the limits of append windows and caches. */
+    /**
+     * Returns the size of this entry for the purpose of two limits: the bytes in flight to a follower, and the bytes in
+     * the entry cache.
+     */
     int countedBytes() {
         return payload.length + OVERHEAD_BYTES;
     }

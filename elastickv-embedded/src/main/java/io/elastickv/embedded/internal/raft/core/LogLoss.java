@@ -5,7 +5,8 @@ package io.elastickv.embedded.internal.raft.core;
  * member reports the loss with each vote, so that the candidate can take it into account; see {@link Ballot}.
  *
  * @param upToTerm the highest term whose acknowledged entries may be missing, or 0 if the log is intact
- * @param accepted whether the member's operator allows the group to continue without entries that no member has
+ * @param accepted whether an operator has accepted data loss on this member. If true, the group may continue without
+ *     the entries that all members have lost.
  */
 public record LogLoss(long upToTerm, boolean accepted) {
 

@@ -5,51 +5,75 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.RecoverUpTo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers a member from a <em>log loss</em>, which the code also calls "lost memory". After a log loss, the tail of
- * the member's log may lack entries that the member has acknowledged, for example because they were never synced. The
- * member must not vote until it has recovered, because its vote could elect a candidate that lacks those entries too.
+ * Recovers a member from a <em>log loss</em>, which the code also calls "lost memory". In a log loss, entries that the
+ * member has acknowledged may be missing from the end of its log. For example, the entries may never have been synced
+ * to disk.
  *
- * <p>To recover lost entries, the member asks the leader for the leader's last index. The request carries a unique
- * number that the response repeats, so the member cannot mistake a response from before the loss for the current one.
- * If the leader changes, the member asks the new leader. The member has recovered once its log matches the leader's log
- * and is durable up to the reported index.
+ * <p>A member that may have lost acknowledged entries must not vote until it has recovered them. Its vote could
+ * otherwise elect a candidate that lacks the same entries.
  *
- * <p>The member already acknowledges entries while it recovers. That is safe because a log loss never affects the
- * member's stored term and vote.
+ * <p>To recover lost entries, the member asks the leader for the leader's last log index. If the leader changes, the
+ * member asks the new leader. The recovery is complete once the member's log is durable and matches the leader's log up
+ * to the reported index.
  *
- * <p>Catching up to the leader's last index restores every lost entry that matters. An entry that the member
- * acknowledged to the current leader is in that leader's log. An entry that the member acknowledged to an earlier
- * leader is either in the current leader's log too, or it will never be committed.
+ * <p>Each recovery request carries a unique number, which the leader repeats in its response. The member therefore
+ * cannot mistake a response from before the loss for the response to its current request.
  *
- * <p>If so many members have lost the tails of their logs that no leader can be elected, an operator may accept data
- * loss on those members. They then vote without having recovered, and each vote reports the highest term from which the
- * voter may have lost entries (see {@link Ballot}).
+ * <p>A member that is still recovering lost log entries already acknowledges the entries that it receives.
+ * Acknowledging is safe, because losing log entries never affects the member's stored term and vote.
  *
- * <p>After such an election, the group continues from the new leader's log. If another member has entries that conflict
- * with that log, those entries are treated as if they had never been committed. This holds even for entries that are
- * already part of the other member's checkpoint (its saved state), which may include entries that its log has lost.
+ * <p>By catching up to the current leader's last index, a member regains every lost entry that matters. If the member
+ * acknowledged the lost entry to the current leader, the entry is in the current leader's log. If the member
+ * acknowledged the entry to an earlier leader, the current leader may lack the entry, but then the entry will never be
+ * committed.
+ *
+ * <p>So many members may lose the tails of their logs that no leader can be elected. An operator can then accept data
+ * loss on those members, which lets the members vote without recovering first. Each vote reports the highest term from
+ * which the voter may have lost entries (see {@link Ballot}).
+ *
+ * <p>After an operator has accepted data loss and a leader is elected, the group continues from the new leader's log.
+ * Entries on other members that conflict with the leader's log are treated as if they had never been committed. The
+ * rule applies even to entries in a member's checkpoint (its saved state). A checkpoint may include entries that the
+ * member's log has lost.
  *
  * <p>If an operator has let the group continue after a data loss, even a member's committed entries may differ from the
- * leader's. A member therefore serves reads and acknowledges entries only up to the index at which its log is known to
- * match the leader's log (see {@link Follower}). If the member cannot verify the match from the leader's messages, it
- * tells the leader to discard the member's earlier acknowledgements (a {@link MemoryLost} request). The leader then
+ * leader's entries. A member therefore first verifies how far its log matches the leader's log. The member serves reads
+ * and acknowledges entries only up to the verified index (see {@link Follower}).
+ *
+ * <p>Sometimes the leader's messages do not let a member verify that the two logs match. The member then sends a
+ * {@link MemoryLost} request, which makes the leader discard the member's earlier acknowledgements. The leader then
  * searches backward from the end of its log for an entry that both logs contain.
  *
- * <p>The member's Raft core stops if the member's log has no entry in common with the leader's log, or if the member
- * has committed an entry that differs from the leader's. After such a stop, the member may discard its data and fetch
- * the leader's state, but only if it may have lost the tail of its log or an operator has accepted data loss on it (see
- * {@link CoreState#contradicted}).
+ * <p>A member's Raft core stops in two cases:
+ *
+ * <ul>
+ *   <li>The member's log has no entry in common with the leader's log.
+ *   <li>The member has committed an entry that differs from the leader's entry.
+ * </ul>
+ *
+ * <p>A member that stopped because its log contradicts the leader's log may discard its data and fetch the leader's
+ * state only in two cases (see {@link CoreState#contradicted}):
+ *
+ * <ul>
+ *   <li>The member may have lost the tail of its log.
+ *   <li>An operator has accepted data loss on the member.
+ * </ul>
  */
 final class LogLossRecovery {
 
     /**
-     * The number of election timeouts for which this member waits to find an entry that its log has in common with a
-     * new leader's log. If none is found in that time, the member's Raft core stops.
+     * How long this member searches for an entry that both its own log and a new leader's log contain, in election
+     * timeouts. If no common entry is found in that time, the member's Raft core stops.
      *
-     * <p>A member waits before it concludes that its log has no entry in common with the leader's log, for two reasons.
-     * First, the leader needs time to search backward from the end of its log for a matching entry. Second, the leader
-     * may have been deposed without knowing it, and the logs may differ only because this member holds a snapshot from
-     * a later leader. A deposed leader takes up to one election timeout to step down.
+     * <p>A member does not conclude immediately that its log has no entry in common with the leader's log. The member
+     * waits for two reasons:
+     *
+     * <ul>
+     *   <li>The leader needs time to search backward from the end of its log for a matching entry.
+     *   <li>The leader may already have been replaced without knowing it. The logs may then differ only because this
+     *       member holds a snapshot from the newer leader. A replaced leader takes up to one election timeout to step
+     *       down.
+     * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
 
@@ -109,8 +133,8 @@ final class LogLossRecovery {
     }
 
     /**
-     * Ends the recovery if, up to the last index that the leader reported, the local log is durable and is known to
-     * match the leader's log.
+     * Ends the recovery of lost entries if this member has caught up to the last index that the leader reported. Up to
+     * that index, the local log must be durable and must be known to match the leader's log.
      */
     void recovered() {
         if (isLost() && answered && follower.ackableIndex() >= recoverUpTo) {
@@ -119,8 +143,8 @@ final class LogLossRecovery {
     }
 
     /**
-     * Handles the installation of a snapshot. If this member is still recovering lost entries, it asks the leader again
-     * how far it must catch up, because the snapshot may have changed the end of the log and its content.
+     * Handles the installation of a snapshot, which may have changed both the content and the end of the log. If this
+     * member is still recovering lost entries, the member therefore asks the leader again for the index to catch up to.
      */
     void snapshotInstalled() {
         recovered();
@@ -152,10 +176,10 @@ final class LogLossRecovery {
         if (!asked) {
             return 0;
         }
-        // A MemoryLost request makes the leader discard this member's earlier acknowledgements. However, an
-        // acknowledgement sent before the member lost its entries may be delayed and arrive after the request. The
-        // leader then believes that the member still has those entries, and sends appends that do not match the
-        // member's log. The member therefore repeats the MemoryLost request if no append has matched for some time.
+        // Repeat the MemoryLost request if no append request has matched the local log for some time. The first request
+        // made the leader discard this member's earlier acknowledgements. However, a delayed acknowledgement from
+        // before the loss may have reached the leader afterwards. The leader then wrongly believes that this member
+        // still has the lost entries, and its append requests keep failing to match.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;

@@ -24,10 +24,12 @@ public sealed interface MemberChange {
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Increases the configuration's version without changing the members, so that a node can delete a replica that was
-     * created for the group but never added to it. A leader may add a new replica only up to a certain configuration
-     * version, which is fixed when the replica is created. Once a committed configuration has reached that version
-     * without listing the replica, no leader can add the replica any more, so deleting it is safe.
+     * Increases the configuration's version without changing the members. This change lets a node safely delete a
+     * replica that was created for the group but never added to the group.
+     *
+     * <p>Each new replica is created with a deadline in the form of a configuration version. A leader may add the
+     * replica only up to that version. Once a committed configuration reaches that version without listing the replica,
+     * no leader can add the replica any more. The replica can then be deleted safely.
      *
      * @param member the name of that replica, which must not be a member
      */

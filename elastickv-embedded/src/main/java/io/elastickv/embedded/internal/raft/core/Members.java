@@ -3,10 +3,11 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.List;
 
 /**
- * Numbers the members of the current configuration. A member's number is called its ordinal. Acknowledgements are
- * stored in arrays that are indexed by ordinal, so a member that responds twice still counts once. The voters' ordinals
- * start at 0, and the learners' ordinals follow. The members are renumbered whenever {@link #use} sets a new
- * configuration.
+ * Assigns a number, called the ordinal, to each member of the current configuration. The voters' ordinals start at 0,
+ * and the learners' ordinals follow. The members are renumbered whenever {@link #use} sets a new configuration.
+ *
+ * <p>Acknowledgements are stored in arrays with one element per member, indexed by the member's ordinal. A member that
+ * responds twice therefore counts only once.
  */
 final class Members {
 

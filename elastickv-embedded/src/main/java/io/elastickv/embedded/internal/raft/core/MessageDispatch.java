@@ -100,8 +100,8 @@ final class MessageDispatch {
                 elections.onTimeoutNow();
             }
         } else if (message instanceof Quiesce) {
-            // The leader has announced that it stops sending heartbeats because the group is idle. This member cannot
-            // do without heartbeats yet, so it makes the leader resume them.
+            // The leader has announced that heartbeats are being suspended because the group is idle. This member still
+            // needs heartbeats, so it tells the leader to resume sending them.
             quiescence.wake(from);
         } else if (message instanceof SnapshotRequired m) {
             if (follows(from, m)) {

@@ -5,8 +5,9 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * @param peer the follower's name
  * @param voter true for a voter and false for a learner
- * @param remembers false if the follower has reported that it may have lost acknowledged entries and has not yet
- *     recovered them; the follower does not vote during that time
+ * @param remembers whether the follower's log is intact. The value is false from the time the follower reports that
+ *     acknowledged entries may be lost until the follower has recovered those entries. During that time, the follower
+ *     does not vote.
  * @param caughtUp whether the follower keeps up with the leader's log, so that a learner may be promoted (Ongaro,
  *     4.2.1)
  * @param state how the leader sends entries to the follower

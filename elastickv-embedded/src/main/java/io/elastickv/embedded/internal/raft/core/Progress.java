@@ -15,9 +15,9 @@ final class Progress {
     long matchIndex;
     long nextIndex;
     /**
-     * Whether a probe is in flight. A probe is an append request that tests where the follower's log matches the
-     * leader's log. While the leader is probing, it sends no further request until the response arrives or the next
-     * heartbeat is due.
+     * Whether a probe is in flight to this follower. A probe is an append request that tests where the follower's log
+     * matches the leader's log. After a probe, the leader sends no further request until the response arrives or the
+     * next heartbeat is due.
      */
     boolean probeOutstanding;
 
@@ -43,8 +43,8 @@ final class Progress {
     long snapshotNoticeNanos;
 
     /**
-     * If the follower has lost the tail of its log, the index up to which it must acknowledge entries to count as
-     * recovered.
+     * The index up to which a follower that has lost the tail of its log must catch up. The follower counts as
+     * recovered once it has acknowledged this index.
      */
     private long recoverUpTo;
 
@@ -53,8 +53,8 @@ final class Progress {
     private boolean caughtUp;
 
     /**
-     * The index that the follower's snapshot must include even if the leader's log reaches further back, or 0. See
-     * {@link Leader#limitReplays}.
+     * The lowest index that this follower must obtain from a snapshot, or 0 if there is no such requirement. The leader
+     * does not send the entries up to this index, even if its log still has them. See {@link Leader#limitReplays}.
      */
     long snapshotFloor;
 
@@ -94,7 +94,10 @@ final class Progress {
         recoverUpTo = lastIndex;
     }
 
-    /** Returns the index after which the leader sends log entries to this follower, whatever the follower lacks. */
+    /**
+     * Returns the highest index that the leader will not send to this follower as a log entry. If the follower lacks
+     * entries up to this index, the follower needs a snapshot.
+     */
     long base(RaftLog log) {
         return Math.max(snapshotFloor, log.firstIndex() - 1);
     }

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * guarantees that the command will never be applied.
  *
  * <p>An {@code Accepted} result gives the log index and the term of the proposed entry. If that term ends before the
- * entry is committed, the outcome is unknown until some entry is applied at that index. If the applied entry has the
- * same term, the proposal succeeded. Otherwise the proposal is permanently lost.
+ * entry is committed, the proposer must wait until some entry is applied at that index. If the applied entry has the
+ * proposal's term, the proposal succeeded. If the applied entry has another term, the proposal is permanently lost.
  */
 public sealed interface Proposal {
 

@@ -4,23 +4,26 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.Quiesce;
 
 /**
- * Tracks whether a group is quiescent. A quiescent group has been idle for so long that its heartbeats and election
- * timers are suspended (ADR 0024). The node's failure detector monitors the peers instead, once for all groups.
- * Quiescence affects only timing and never safety.
+ * Tracks whether a Raft group is quiescent. A quiescent group has been idle for so long that its heartbeats and
+ * election timers are suspended (ADR 0024). In place of each group's heartbeats, a single failure detector on the node
+ * monitors the other nodes. Quiescence affects only timing and never Raft's safety.
  */
 final class Quiescence {
 
     /**
-     * The number of election timeouts after which the leader of an idle group repeats its announcement that heartbeats
-     * are suspended. The repetition shows the followers that the leader is still running. They cannot rely on the
-     * failure detector for this, because it notices only the failure of a whole node, and the leader's replica can stop
+     * How often the leader of an idle group repeats its announcement that heartbeats are suspended, in election
+     * timeouts.
+     *
+     * <p>The repeated announcement shows the followers that the leader is still running. The node's failure detector
+     * cannot show this, because the detector notices only the failure of a whole node. The leader's replica can stop
      * while its node keeps running.
      */
     static final int RENEWAL_TIMEOUTS = 5;
 
     /**
-     * The number of election timeouts for which a follower of an idle group waits for the leader to repeat its
-     * announcement that heartbeats are suspended. After this time, the follower resumes its election timer.
+     * How long a follower waits for a sign of life from the leader of an idle group, in election timeouts. The leader
+     * of an idle group sends no heartbeats, but regularly announces that heartbeats are still suspended. If no
+     * announcement arrives within this time, the follower resumes its election timer.
      */
     static final int RENEWAL_WAIT_TIMEOUTS = RENEWAL_TIMEOUTS + 2;
 
@@ -44,8 +47,9 @@ final class Quiescence {
     }
 
     /**
-     * Returns the deadline of a quiescent member. At this time, a leader must repeat its announcement that heartbeats
-     * are suspended, and a follower that has received no new announcement resumes its election timer.
+     * Returns the time at which a member of an idle group with suspended heartbeats must act again. At that time, the
+     * leader must announce again that heartbeats are suspended. A follower that has received no new announcement by
+     * that time resumes its election timer.
      */
     long untilNanos() {
         return untilNanos;
@@ -72,11 +76,14 @@ final class Quiescence {
                 && !s.loss.isLost();
     }
 
-    /** Starts or renews the quiescence on the leader, and notifies the followers. */
+    /**
+     * Suspends the heartbeats of an idle group, or extends the suspension, and announces the suspension to the
+     * followers. Called on the leader.
+     */
     void announce() {
         quiescent = true;
-        // The next announcement is aligned to a multiple of the interval between announcements, so that the
-        // announcements of all groups on this node are sent together.
+        // The leader regularly announces that heartbeats are still suspended. Schedule the next announcement at a
+        // multiple of the announcement interval, so that all groups on this node send their announcements together.
         long period = RENEWAL_TIMEOUTS * s.config.electionTimeoutNanos();
         untilNanos = s.nowNanos + period - Math.floorMod(s.nowNanos, period);
         for (int i = 0; i < s.members.count(); i++) {
@@ -87,7 +94,8 @@ final class Quiescence {
     }
 
     /**
-     * Starts or renews the quiescence on a follower after the leader's announcement.
+     * Handles the leader's announcement that heartbeats are suspended because the group is idle. The follower suspends
+     * its election timer, or extends the suspension.
      *
      * @return false if this member still has work to do and cannot become quiescent
      */
@@ -101,17 +109,18 @@ final class Quiescence {
     }
 
     /**
-     * Makes another member of an idle group resume its suspended heartbeats or election timer, by sending it an append
-     * response that acknowledges no entries. If the recipient is a leader of an older term, the term in the response
-     * also makes it step down.
+     * Wakes another member of an idle group, so that the member resumes its suspended heartbeats or election timer. The
+     * wake-up message is an append response that acknowledges no entries. The message carries the current term, so a
+     * recipient that is still the leader of an older term also steps down.
      */
     void wake(String member) {
         s.out.send(member, new AppendResponse(s.election.term(), 0, true, 0, 0, 0, 0, 0));
     }
 
     /**
-     * Records that the group is in use. If the group was quiescent (its heartbeats and election timers were suspended),
-     * the quiescence ends, and the leader's wait for responses from its followers starts now.
+     * Records that the group is in use. If the heartbeats and election timers were suspended because the group was
+     * idle, the suspension ends. The leader then measures its wait for the followers' responses from now, so the idle
+     * time does not count as silence.
      *
      * @return whether the group was quiescent
      */

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * The settings of one group member.
  *
  * @param self this member's name
- * @param electionTimeoutNanos the minimum election timeout. A follower campaigns if it has no contact with a leader for
- *     a random time between one and two times this value.
+ * @param electionTimeoutNanos the minimum election timeout. Each actual timeout is a random time between this value and
+ *     twice this value. A follower campaigns when it has had no contact with a leader for the actual timeout.
  * @param heartbeatIntervalNanos the maximum time between two messages from the leader to a follower
  * @param maxEntriesPerAppend the maximum number of entries in one append request
  * @param maxBytesPerAppend the maximum size of the entries in one append request; a single larger entry is still sent
@@ -15,12 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param maxInFlightBytes the maximum size of the unacknowledged entries per follower; one request is always allowed
  * @param maxUncommittedEntries the number of uncommitted entries of the current term above which the leader rejects
  *     proposals
- * @param maxUncommittedBytes the size of the uncommitted entries of the current term above which the leader rejects
- *     proposals. Small proposals may exceed the limit by an eighth, and the limit does not apply if no entry is
- *     uncommitted. While entries are waiting for the leader's own disk, the leader also rejects a proposal that would
- *     grow the entry cache beyond {@code maxCachedEntryBytes} plus this limit.
- * @param maxCachedEntryBytes the size of the entry cache. The cache grows beyond this size while entries are not yet
- *     both durable and committed.
+ * @param maxUncommittedBytes the limit on the total size of the current term's uncommitted entries. Above the limit,
+ *     the leader rejects proposals, but small proposals may exceed the limit by an eighth. If all entries are
+ *     committed, the limit does not apply. The value also bounds memory while entries wait for the leader's own disk.
+ *     The leader then rejects a proposal that would grow the entry cache beyond
+ *     {@code maxCachedEntryBytes + maxUncommittedBytes}.
+ * @param maxCachedEntryBytes the size of the in-memory cache of log entries. An entry can be evicted only when it is
+ *     both durable and committed, so the cache may temporarily exceed this size.
  * @param preferredLeader the member that campaigns first when the whole group starts, or null
  * @param leases the durations of leader leases, or {@link LeaseTimes#NONE} to disable them
  * @param maxSmallAppendBytes the size of the largest append request that uses the connection for small messages; larger

@@ -15,11 +15,13 @@ import org.jspecify.annotations.Nullable;
  * The Raft algorithm for one group member. The core performs no I/O. It consumes events and produces {@link Effects},
  * which describe the log writes, messages and other actions that the caller must perform.
  *
- * <p>The code that drives the core, called the host, passes each event to a method of this class. These methods only
+ * <p>The code that calls the core, called the host, passes each event to a method of this class. The event methods only
  * record the pending work. Once per event-loop iteration, the host calls {@link #takeEffects()} and performs the
- * returned actions. Messages are built only during that call, so that the work of a whole iteration is batched for each
- * peer. The core is deterministic: the same settings, restored state, events and random generator always produce the
- * same effects.
+ * returned actions. The core builds messages only during that call, so the work of a whole iteration is batched for
+ * each peer.
+ *
+ * <p>The core is deterministic. The same settings, restored state, events and random generator always produce the same
+ * actions.
  *
  * <p>The core extends basic Raft (Ongaro, chapter 3) with these features:
  *
@@ -28,15 +30,17 @@ import org.jspecify.annotations.Nullable;
  *   <li>check-quorum (6.2)
  *   <li>a no-op entry in each term, ReadIndex reads (6.4), and optional leader leases (6.4.1)
  *   <li>leadership transfer (3.10)
- *   <li>pipelined appends, and a leader that writes to its disk in parallel with its followers (10.2)
+ *   <li>pipelined append requests, and parallel disk writes: the leader writes new entries to disk while the followers
+ *       are writing the same entries (10.2)
  *   <li>single-member configuration changes (chapter 4)
  *   <li>log compaction, and snapshots that the follower fetches (chapter 5)
  * </ul>
  *
  * <p>The core never assumes that a write is durable. Votes and acknowledgements count only after the caller has
- * reported the write through {@link #durable} or {@link #hardStateDurable}. If a Raft invariant is violated, which only
- * data loss on disk or a bug can cause, the core throws {@link IllegalStateException}. Every later event then throws
- * too, and the caller must stop the replica.
+ * reported the write through {@link #durable} or {@link #hardStateDurable}.
+ *
+ * <p>If a Raft invariant is violated, the core throws {@link IllegalStateException}. Only data loss on disk or a bug
+ * can cause a violation. After a violation, every later event throws too, and the caller must stop the replica.
  *
  * <p>This class only dispatches the events. The decisions are made in {@link Elections}, {@link Leader},
  * {@link Replication} and {@link Follower}. This class is not thread-safe.
@@ -103,9 +107,10 @@ public final class RaftCore {
             s.promise.forgotten(reportedTerm, nowNanos + config.leases().longestNanos());
         }
         if (s.log.lastTerm() > s.election.term()) {
-            // The log contains an entry of a later term than the stored term. This member has therefore been in that
-            // later term and may have voted in it. The member adopts the later term, so that it rejects the leaders of
-            // earlier terms. It also records a vote for itself, which prevents a second vote in the later term.
+            // The log contains an entry whose term is later than the stored current term. This member must have been in
+            // that later term, and may have voted in that term. Adopt the later term, so that leaders of earlier terms
+            // are rejected. Also record a vote for this member itself, so that the member cannot vote a second time in
+            // that term.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -115,12 +120,17 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ events
 
     /**
-     * Advances the clock. This method must be called before the other events of an event-loop iteration. It must also
-     * be called either at least twice per heartbeat interval or at the time that {@link #nextDeadlineNanos()} returns.
+     * Advances the Raft core's clock. In each event-loop iteration, this method must be called before any other event
+     * is passed to the core. The caller must also follow one of two schedules:
+     *
+     * <ul>
+     *   <li>Call this method at least twice per heartbeat interval.
+     *   <li>Call this method at the time that {@link #nextDeadlineNanos()} returns.
+     * </ul>
      *
      * @param nowNanos the monotonic time; a value that is earlier than the previous value is ignored
-     * @param wallMillis the wall-clock time in milliseconds since the epoch, which the core only passes on, mainly with
-     *     read indexes
+     * @param wallMillis the wall-clock time in milliseconds since the epoch. The core does not use this time itself and
+     *     only passes it on, mainly in the answers to ReadIndex requests.
      */
     public void tick(long nowNanos, long wallMillis) {
         s.checkUsable();
@@ -137,10 +147,10 @@ public final class RaftCore {
         long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
         if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
-            // This process was paused until after a Raft timer was due. The peers may have sent messages during the
-            // pause that are still queued, so extend the timers instead of treating the peers as silent. Do not extend
-            // the timers again until a message has arrived. Otherwise the timers of a process that is always late would
-            // never expire.
+            // This process was paused, and a Raft timer came due during the pause. Messages from the peers may still be
+            // queued, so extend the timers instead of treating the peers as silent. After one extension, a message must
+            // arrive before the timers are extended again. Without that limit, a process that always runs late would
+            // never let its timers expire.
             pauseCompensated = true;
             s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
             s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
@@ -179,8 +189,8 @@ public final class RaftCore {
     }
 
     /**
-     * Allows the group to become {@linkplain #isQuiescent quiescent} while this member is the leader, which suspends
-     * the heartbeats while the group is idle. This method may be called only if all members support quiescence.
+     * Allows this member, while it is the leader, to suspend the heartbeats when the group is idle. A group in that
+     * state is {@linkplain #isQuiescent quiescent}. This method may be called only if all members support quiescence.
      */
     public void allowQuiescence() {
         quiescence.allow();
