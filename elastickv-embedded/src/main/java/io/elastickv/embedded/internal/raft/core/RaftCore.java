@@ -197,25 +197,31 @@ public final class RaftCore {
     }
 
     /**
-     * Sets the command that records a data loss in the log. After an operator has accepted data loss, a leader can be
-     * elected although it may lack committed entries. Such a leader starts its term with this command instead of a
-     * no-op. The state machine therefore learns of the loss before it applies any later command (ADR 0033).
+     * Sets the command that records a data loss in the log.
      *
-     * @param marker creates the command from the wall-clock time, or returns an empty value if not all members support
-     *     the command
+     * <p>After an operator has accepted data loss, a member may be elected leader although it lacks committed entries.
+     * A leader that may lack committed entries starts its term with the data-loss command instead of the usual no-op
+     * entry. The state machine therefore learns of the loss before it applies any later command (ADR 0033).
+     *
+     * @param marker a function that creates the data-loss command from the wall-clock time. If some member does not
+     *     support the command, the function returns an empty value.
      */
     public void markLosses(LongFunction<Optional<byte[]>> marker) {
         leader.markLosses(marker);
     }
 
     /**
-     * Limits the number of committed entries that a new learner has to replay after its snapshot. If the newest
-     * checkpoint is older, the learner asks for a new one. A log that is several times as long as the limit is not
-     * replayed even if it is complete. Without a limit, adding a replica can take far longer than copying its data,
-     * because a busy shard's log may have overwritten each key many times.
+     * Limits the number of committed entries that a new learner has to replay after installing a snapshot. If the
+     * newest checkpoint would leave more entries to replay, the learner asks for a new checkpoint. If the log is
+     * several times as long as the limit, the learner gets a snapshot even when no entry has been compacted.
      *
-     * @param entries supplies the limit. While no checkpoint can be written, it must supply {@link #NO_REPLAY_LIMIT},
-     *     which also releases the learners that are already waiting for a checkpoint.
+     * <p>Without a limit on replayed entries, adding a replica can take far longer than copying the shard's data. The
+     * log of a busy shard may overwrite each key many times, and the new replica would replay every one of those
+     * writes.
+     *
+     * @param entries supplies the limit. While no checkpoint can be written, the supplier must return
+     *     {@link #NO_REPLAY_LIMIT}. That value also ends the wait of learners that are already waiting for a new
+     *     checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -227,11 +233,11 @@ public final class RaftCore {
      */
     public void wake() {
         if (quiescence.end() && !s.election.isLeader()) {
-            // The leader sent no heartbeats because the group was quiescent, so that time must not count toward the
-            // election timeout.
+            // The leader had suspended its heartbeats because the group was idle. That silence must not count toward
+            // this follower's election timeout.
             s.election.heardFromLeader(s.nowNanos);
-            // Wake the leader so that it sends heartbeats. Wake the other followers too, because their election timers
-            // must run if the leader has failed.
+            // The group was idle, with heartbeats and election timers suspended. Wake the leader so that the heartbeats
+            // resume. Wake the other followers too, so that their election timers run in case the leader has failed.
             for (int i = 0; i < s.members.count(); i++) {
                 if (i != s.members.self()) {
                     quiescence.wake(s.members.name(i));
@@ -242,8 +248,14 @@ public final class RaftCore {
 
     /**
      * Starts a pre-vote immediately, so that a newly formed group need not wait for an election timeout. This method
-     * does nothing if this member is already the leader or must not be elected. For example, a learner must not be
-     * elected, and neither must a member that has lost its state machine's state or the tail of its log.
+     * does nothing if this member is already the leader or is not allowed to campaign. For example, these members are
+     * normally not allowed to campaign:
+     *
+     * <ul>
+     *   <li>a learner
+     *   <li>a member that has lost the state of its state machine
+     *   <li>a member that has lost the tail of its log
+     * </ul>
      */
     public void campaign() {
         s.checkUsable();
@@ -252,15 +264,16 @@ public final class RaftCore {
     }
 
     /**
-     * Makes this member the first leader of a group that a shard split has created, without an election. Every member
-     * of such a group starts in the same term and with a vote for the same member, so no other member can be elected in
-     * that term (ADR 0017).
+     * Makes this member the first leader of a group that a shard split has created, without an election. Skipping the
+     * election is safe because all members of the new group start in the same term, having already voted for the same
+     * member. No other member can therefore be elected in that term (ADR 0017).
      *
-     * <p>This method must not be called after this member has restarted. In the restart, the member may have lost
-     * entries that it proposed in the group's first term. If it led that term again, it could propose different entries
-     * at the same indexes.
+     * <p>This method must not be called after this member has restarted. The restart may have erased entries that the
+     * member proposed as the leader of the group's first term. By leading the same term again, the member could propose
+     * different entries with the same index and term.
      *
-     * @return true on success, or false if the term was assigned to another member or has ended
+     * @return true if this member became the leader. The result is false if the group's first term was assigned to
+     *     another member, or if that term has ended.
      */
     public boolean leadAfterSplit() {
         s.checkUsable();
@@ -268,9 +281,11 @@ public final class RaftCore {
     }
 
     /**
-     * Tells the first leader of this member's group that this member now exists. When a shard split creates a group,
-     * the leader may start before this member exists, and its messages to this member are dropped until then. This
-     * method has no effect if the group's first term has ended or this member already knows a leader.
+     * Tells the first leader of a new group that this member now exists. This method has no effect if the group's first
+     * term has ended or this member already knows a leader.
+     *
+     * <p>When a shard split creates a group, the leader may start before this member exists. Until this member exists,
+     * the leader's messages to it are dropped.
      */
     public void announceAfterSplit() {
         s.checkUsable();
@@ -281,9 +296,9 @@ public final class RaftCore {
     }
 
     /**
-     * Handles a message from the member named {@code from}. Requests are accepted from any sender, because this member
-     * may not have received the configuration that includes the sender (Ongaro, 4.1). Votes and acknowledgements count
-     * only if the sender is in the current configuration.
+     * Handles a message from the member named {@code from}. A request is accepted even from an unknown sender, because
+     * this member may not yet have received the configuration that adds the sender (Ongaro, 4.1). In contrast, votes
+     * and acknowledgements count only if the sender is in the current configuration.
      */
     public void step(String from, RaftMessage message) {
         s.checkUsable();
@@ -300,9 +315,9 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // An idle group becomes quiescent, which means that it stops sending heartbeats. Every message counts as
-        // activity and prevents that, except for append responses, because even an idle group receives them in reply to
-        // its heartbeats. Once the group is quiescent, an append response wakes it like any other message.
+        // Incoming messages count as activity, which keeps the group from suspending its heartbeats as idle. While
+        // heartbeats are running, append responses do not count, because even an idle group receives responses to its
+        // heartbeats. While heartbeats are suspended, an append response wakes the group like any other message.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -324,9 +339,9 @@ public final class RaftCore {
     }
 
     /**
-     * Proposes a single-member configuration change (Ongaro, chapter 4). The new configuration takes effect on this
-     * leader immediately. The change becomes final when its entry is committed, and it is reverted if another leader
-     * overwrites the entry.
+     * Proposes a configuration change that affects a single member (Ongaro, chapter 4). The new configuration takes
+     * effect on this leader immediately. The change becomes final when its log entry is committed. If another leader
+     * overwrites the entry before that, the change is reverted.
      *
      * @return {@link Proposal.Accepted}, {@link Proposal.NotLeader}, {@link Proposal.TransferInProgress} or
      *     {@link Proposal.Refused}
@@ -356,9 +371,10 @@ public final class RaftCore {
 
     /**
      * Returns whether a snapshot at {@code index} may be installed. The snapshot must be newer than the applied state,
-     * and must cover all entries that have been compacted from the log. The caller must check this immediately before
-     * it replaces the state machine's state, and must pass no other event to the core until it has called
-     * {@link #snapshotInstalled}.
+     * and must cover all entries that have been compacted from the log.
+     *
+     * <p>The caller must call this method immediately before replacing the state machine's state, and must then call
+     * {@link #snapshotInstalled}. Between the two calls, the caller must pass no other event to the core.
      */
     public boolean acceptsSnapshot(long index) {
         return s.rules.acceptsSnapshot(index, s.appliedIndex) && index >= s.log.firstIndex() - 1;
@@ -393,9 +409,9 @@ public final class RaftCore {
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // This member is campaigning or leading, and must become a follower. Either the snapshot replaces the log
-            // with which this member started its campaign, or the snapshot shows that another leader has been elected
-            // since.
+            // This member is a candidate or the leader, and must become a follower for one of two reasons. The snapshot
+            // may replace the log on which the member's campaign was based. Or the snapshot may show that another
+            // leader has been elected since that campaign.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);
@@ -434,9 +450,12 @@ public final class RaftCore {
     }
 
     /**
-     * Transfers the leadership to {@code to} (Ongaro, 3.10). The leader stops accepting proposals, brings the target up
-     * to date, and instructs the target to campaign. If the transfer has not succeeded after one election timeout, the
-     * leader accepts proposals again. This method has no effect if this member is not the leader or is the target.
+     * Transfers the leadership to the member {@code to} (Ongaro, 3.10). This method has an effect only if this member
+     * is the leader and {@code to} is a different member.
+     *
+     * <p>During a transfer, the leader stops accepting proposals, brings the target up to date, and instructs the
+     * target to campaign. If the transfer has not succeeded after one election timeout, the leader accepts proposals
+     * again.
      *
      * @throws IllegalArgumentException if {@code to} is not a voter
      */
@@ -459,8 +478,8 @@ public final class RaftCore {
      * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
      * entry has since been replaced.
      *
-     * <p>If {@link Effects#persist()} asked the caller to write this member's current term and vote before an entry,
-     * that write must also be durable before the caller reports the entry.
+     * <p>A term and vote from {@link Effects#persist()} must be durable before any entry that was to be written after
+     * them is reported as durable.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -527,9 +546,10 @@ public final class RaftCore {
      * was full. The message must come from the most recent call to {@link #takeEffects()}. The core sends the entries
      * again later.
      *
-     * <p>After the transport has dropped a large message for a peer, the peer would reject the large messages that
-     * follow, because their entries would leave a gap in its log. The caller must therefore also drop the remaining
-     * large messages for that peer from the same {@link Effects} object, and call this method for each of them.
+     * <p>After the transport has dropped one large message for a peer, the caller must drop the remaining large
+     * messages for that peer in the same {@link Effects} object. The caller must call this method for each dropped
+     * message. Sending the remaining messages would be useless: their entries would leave a gap in the peer's log, so
+     * the peer would reject them.
      */
     public void bulkRefused(Effects.Outbound refused) {
         s.checkUsable();
@@ -540,9 +560,14 @@ public final class RaftCore {
     }
 
     /**
-     * Delivers a hint from the node's failure detector. A follower whose leader is unreachable campaigns without
-     * waiting for the election timeout. A leader neither sends entries to an unreachable peer nor counts that peer as
-     * active. Any message from the peer marks it as reachable again. Safety does not depend on these hints.
+     * Reports whether the node's failure detector considers a peer reachable. The report is only a hint, and Raft's
+     * safety does not depend on it. Any message from the peer marks the peer as reachable again. While a peer is
+     * unreachable, the core behaves as follows:
+     *
+     * <ul>
+     *   <li>If the peer is this member's leader, this member campaigns without waiting for the election timeout.
+     *   <li>If this member is the leader, it sends no entries to the peer and does not count the peer as active.
+     * </ul>
      */
     public void peerReachable(String peer, boolean reachable) {
         s.checkUsable();
@@ -586,9 +611,10 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the accumulated actions like {@link #takeEffects()}, but also supplies the current time, which leader
-     * leases need. During this call, a leader may answer reads under its lease, and a follower may grant a lease to its
-     * leader. If {@linkplain RaftConfig#leases() leader leases} are disabled, the two methods are equivalent.
+     * Returns the pending actions like {@link #takeEffects()}, and also gives the core the current time for leader
+     * leases. With the current time, a leader can answer reads under its lease during this call, and a follower can
+     * grant a lease to its leader. If {@linkplain RaftConfig#leases() leader leases} are disabled, the two methods are
+     * equivalent.
      *
      * @param nowNanos the current time on the same monotonic clock as for {@link #tick}. The clock must have been read
      *     after the last event, because an older reading could make an expired lease appear valid.
@@ -606,7 +632,8 @@ public final class RaftCore {
     /**
      * Returns all effects that have accumulated since the last call.
      *
-     * @return the effects, which stay valid until the call after the next one; see {@link Effects}
+     * @return the actions to perform. The returned object stays valid during the next call of this method, and becomes
+     *     invalid with the call after that; see {@link Effects}.
      */
     public Effects takeEffects() {
         s.checkUsable();
@@ -637,16 +664,18 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ views
 
     /**
-     * Returns whether the group is quiescent, so that this member neither sends nor expects heartbeats. A quiescent
-     * member needs a {@link #tick} only at {@link #nextDeadlineNanos()} and before the next event.
+     * Returns whether the group is quiescent, which means that the group is idle and this member neither sends nor
+     * expects heartbeats. A quiescent member needs no periodic calls to {@link #tick}. The caller must call
+     * {@code tick} only at {@link #nextDeadlineNanos()}, and before passing the next event to the core.
      */
     public boolean isQuiescent() {
         return quiescence.isQuiescent();
     }
 
     /**
-     * Returns whether the followers' {@link #progress()} is up to date. On a leader, the progress is stale while the
-     * group is quiescent (idle, without heartbeats), and afterwards until the followers have responded to a heartbeat.
+     * Returns whether {@link #progress()} has current information about the followers. A leader's information is out of
+     * date while heartbeats are suspended because the group is idle. After the heartbeats resume, the information
+     * becomes current when the followers have responded.
      */
     public boolean isProgressCurrent() {
         return !s.election.isLeader() || (!isQuiescent() && !s.replication.awaitsContact(s.nowNanos));
@@ -713,9 +742,11 @@ public final class RaftCore {
     }
 
     /**
-     * Returns whether this member may have lost acknowledged entries from the tail of its log and has not recovered
-     * them yet. The caller must store the result durably. If the member restarts while the stored result is true, the
-     * caller must restore the member with {@link RestoredState#memoryLost()} set to true.
+     * Returns whether acknowledged entries may still be missing from the tail of this member's log. The result becomes
+     * false when the member has recovered the entries.
+     *
+     * <p>The caller must store the result of this method durably. If the stored result is true when the member
+     * restarts, the caller must set {@link RestoredState#memoryLost()} to true.
      */
     public boolean memoryLost() {
         return lostMemory.isLost();

@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The core's in-memory view of its log. The view holds the term of every entry, as runs of equal terms, and caches the
- * newest entries in a ring buffer. Older entries exist only in the log on disk.
+ * The Raft core's in-memory view of the log. The view knows the term of every entry, and stores the terms in run-length
+ * encoding. The newest entries are cached in a ring buffer. Older entries exist only in the log on disk.
  *
- * <p>An entry is evicted from the cache only after it is both durable and committed. No entry therefore leaves memory
- * before it is on disk. An uncommitted entry can be sent to a follower without a disk read, unless it was appended
- * before the last restart.
+ * <p>An entry stays in the cache until it is both durable and committed, so no entry leaves memory before it is on
+ * disk. Uncommitted entries can therefore be sent to a follower without a disk read. Only uncommitted entries from
+ * before the last restart may have to be read from disk.
  */
 final class RaftLog {
 
@@ -87,10 +87,11 @@ final class RaftLog {
     }
 
     /**
-     * Returns the index of the last entry that could match another member's log, given that the other log has an entry
-     * of {@code term} at {@code index}. The result is the highest index that is at most {@code index} and whose term is
-     * at most {@code term}. The leader and the follower both use this method to skip whole terms when they search for
-     * the last matching entry (Ongaro, end of 3.5).
+     * Returns the highest index that is at most {@code index} and whose entry has a term of at most {@code term}.
+     *
+     * <p>The leader and the follower use this method to skip whole terms when they search for their last common entry
+     * (Ongaro, end of 3.5). Suppose that the other member's log has an entry of {@code term} at {@code index}. No local
+     * entry after the result and up to {@code index} can then match the other log.
      */
     long lastIndexNotAbove(long index, long term) {
         long at = Math.min(index, lastIndex);
@@ -168,8 +169,9 @@ final class RaftLog {
     }
 
     /**
-     * Records that the log is durable up to {@code index}, provided that the entry at that index still has the given
-     * term. A notification about an entry that has since been overwritten does not apply to the new entry.
+     * Records that the log is durable up to the entry with the given index and term. If the entry at {@code index} now
+     * has a different term, the call is ignored. The written entry has then been replaced, and the replacement may not
+     * be durable yet.
      *
      * @return whether the durable index advanced
      */

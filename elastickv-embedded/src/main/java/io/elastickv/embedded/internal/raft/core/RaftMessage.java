@@ -6,7 +6,7 @@ import java.util.List;
  * A message between two members of a Raft group. A message does not contain its sender or receiver. The transport
  * conveys both separately and identifies the sender by member name, never by network address.
  *
- * <p>The network may lose, duplicate, reorder and delay messages, but it must not forge or corrupt them.
+ * <p>The network may lose, duplicate, reorder and delay messages. Forged or corrupted messages are not tolerated.
  */
 public sealed interface RaftMessage {
 
@@ -70,17 +70,23 @@ public sealed interface RaftMessage {
     }
 
     /**
-     * The AppendEntries request (Ongaro, figure 3.1). A request without entries serves as a heartbeat, a probe or part
-     * of a ReadIndex round.
+     * The AppendEntries request (Ongaro, figure 3.1). A request without entries has one of three purposes:
+     *
+     * <ul>
+     *   <li>to serve as a heartbeat
+     *   <li>to test where the follower's log matches the leader's log
+     *   <li>to confirm the sender's leadership for reads (ReadIndex)
+     * </ul>
      *
      * @param term the leader's term
      * @param prevIndex the index of the entry that precedes {@code entries}
      * @param prevTerm the term of the entry at {@code prevIndex}
      * @param commitIndex the leader's commit index
-     * @param round the number of the newest ReadIndex round in this term (Ongaro, 6.4), or 0 before the first round
+     * @param round the number of the leader's newest ReadIndex round in this term, or 0 before the first round. In each
+     *     round, the followers confirm the leadership for a batch of reads (Ongaro, 6.4).
      * @param entries consecutive entries that start at {@code prevIndex + 1}; the list must not be modified
-     * @param leaseRequest the time at which the leader requests a leader lease, in microseconds since the start of its
-     *     term and beginning at 1, or 0 if no lease is requested
+     * @param leaseRequest the time at which the leader sends this request for a leader lease, or 0 if no lease is
+     *     requested. The time is in microseconds since the start of the leader's term, counted from 1.
      * @param leaseMicros the requested duration of the leader lease, or 0 if no lease is requested
      */
     record AppendRequest(
@@ -107,10 +113,10 @@ public sealed interface RaftMessage {
      * @param term the follower's term
      * @param round the highest ReadIndex round that the follower has seen from this leader in this term
      * @param matched false if the follower's log does not contain the entry that precedes the request's entries
-     * @param matchIndex the index up to which the follower's log is verified against this leader in this term
-     *     <em>and</em> is durable
-     * @param verifiedIndex the index up to which the follower's log is verified, whether durable or not; 0 in a
-     *     rejection
+     * @param matchIndex the index up to which the follower's log is durable <em>and</em> is known to match this
+     *     leader's log in this term
+     * @param verifiedIndex the index up to which the follower's log is known to match the leader's log, whether or not
+     *     the entries are durable; 0 if the request was rejected
      * @param rejectedIndex the {@code prevIndex} that did not match; 0 if the request matched
      * @param rejectHintIndex the highest index at which the follower's log can match; 0 if the request matched
      * @param rejectHintTerm the term of the follower's entry at {@code rejectHintIndex}
@@ -151,8 +157,8 @@ public sealed interface RaftMessage {
     record TimeoutNow(long term) implements RaftMessage {}
 
     /**
-     * Announces that the leader stops sending heartbeats because the group is idle. A member responds only if it cannot
-     * enter this idle state without heartbeats (quiescence).
+     * Announces that the leader is suspending its heartbeats because the group is idle (quiescence). The receiver
+     * normally sends no response. The receiver responds only if it still needs heartbeats.
      *
      * @param term the leader's term
      * @param commitIndex the leader's commit index, which is also its last index
@@ -191,9 +197,14 @@ public sealed interface RaftMessage {
     record SnapshotRequired(long term, long leastIndex) implements RaftMessage {}
 
     /**
-     * Asks the leader to disregard the sender's earlier acknowledgements, and to report the leader's last log index.
-     * The sender may vote again only after it has recovered its log up to that index. A member sends this request if it
-     * has lost the tail of its log, or if it cannot verify that its log matches the leader's log.
+     * Asks the leader to disregard the sender's earlier acknowledgements and to report the leader's last log index. The
+     * sender may vote again only after it has recovered its log up to that index. A member sends this request in two
+     * cases:
+     *
+     * <ul>
+     *   <li>The member has lost the tail of its log.
+     *   <li>The member cannot verify that its log matches the leader's log.
+     * </ul>
      *
      * @param term the sender's term
      * @param context an identifier that the response echoes; a member never reuses it, even after a restart
@@ -205,9 +216,9 @@ public sealed interface RaftMessage {
      *
      * @param term the leader's term
      * @param context the identifier from the request
-     * @param lastIndex the index of the leader's last entry. The requester has recovered once it has the leader's log
-     *     up to this index, because any entry that it acknowledged earlier is either in that range or will never be
-     *     committed.
+     * @param lastIndex the index of the leader's last entry. The requesting member has recovered once it has the
+     *     leader's log up to this index. If an entry that the member acknowledged earlier is not in that part of the
+     *     leader's log, the entry will never be committed.
      */
     record RecoverUpTo(long term, long context, long lastIndex) implements RaftMessage {}
 }

@@ -24,11 +24,17 @@ import java.util.List;
 /**
  * Encodes and decodes Raft messages.
  *
- * <p>A message has the layout {@code version (1 byte) | type (1 byte) | fields}. Numbers are unsigned LEB128 varints,
- * the {@code context} field that matches a response to its request is 8 bytes in big-endian order, and booleans are 0
- * or 1. A list of entries is encoded as a count, followed by {@code term, kind (1 byte), length, payload} for each
- * entry. An entry's index is implied by its position. The decoder checks every length against the remaining bytes
- * before it allocates memory.
+ * <p>A message has the layout {@code version (1 byte) | type (1 byte) | fields}. The fields are encoded as follows:
+ *
+ * <ul>
+ *   <li>A number is an unsigned LEB128 varint.
+ *   <li>The {@code context} field, which matches a response to its request, is 8 bytes in big-endian order.
+ *   <li>A boolean is 0 or 1.
+ *   <li>A list of entries is a count, followed by {@code term, kind (1 byte), length, payload} for each entry. An
+ *       entry's index is implied by the entry's position.
+ * </ul>
+ *
+ * <p>The decoder checks every length against the remaining bytes before it allocates memory.
  *
  * <p>Messages are self-delimiting, so one buffer may contain several consecutive messages.
  */
@@ -53,10 +59,11 @@ public final class RaftMessageCodec {
 
     /**
      * The marker byte between a message's mandatory fields and its optional fields. The marker and the optional fields
-     * are written only if an optional value is not zero. A node that runs the first release of Elastickv does not know
-     * the optional fields and stops reading before the marker. No message starts with this byte, so when messages
-     * follow one another, a decoder can tell whether optional fields or the next message come after the mandatory
-     * fields.
+     * are written only if at least one optional field is non-zero. The first release of Elastickv does not know the
+     * optional fields and stops reading before the marker.
+     *
+     * <p>No message starts with the marker byte. After the mandatory fields, a decoder can therefore tell from the next
+     * byte whether optional fields follow or the next message begins.
      *
      * <p>In a vote response, the optional field is the highest term whose entries the voter may have lost. In append
      * requests and responses, the optional fields describe the leader lease.

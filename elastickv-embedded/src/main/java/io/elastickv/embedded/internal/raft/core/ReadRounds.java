@@ -6,18 +6,19 @@ import org.jspecify.annotations.Nullable;
  * Implements the ReadIndex protocol (Ongaro, 6.4), which provides linearizable reads without writing log entries or
  * relying on clocks.
  *
- * <p>The leader confirms its leadership in ReadIndex rounds, in which it sends an append request to each follower and
- * waits for a majority to respond. All pending reads join the next round, including the reads that followers have
- * forwarded. Only one round is in progress at a time. Reads that arrive in the meantime share the next round, so the
- * number of rounds adapts to the load.
+ * <p>Before it serves reads, the leader confirms its leadership in a ReadIndex round. In a round, the leader sends an
+ * append request to each follower and waits for a majority to respond.
  *
- * <p>Each ReadIndex round has a number, which every append request carries and every response echoes. A round is
- * confirmed when a majority has echoed its number or a higher number. The confirmation proves that no newer leader
- * existed when the round began.
+ * <p>Only one ReadIndex round is in progress at a time. All reads that arrive during a round share the next round,
+ * including the reads that followers have forwarded. Under a higher load, each round therefore serves more reads.
  *
- * <p>On a follower, all pending reads share one ReadIndex request to the leader, and only one request is in flight at a
- * time. If the leader and the follower together form a majority, the leader responds without contacting the other
- * followers; see {@link Rules#confirmsItsOwnReads}.
+ * <p>Each ReadIndex round (one check of the leadership for reads) has a number. Every append request carries the
+ * current number, and every response repeats it. A round is confirmed when a majority has responded with the round's
+ * number or a higher number. The confirmation proves that no newer leader existed when the round began.
+ *
+ * <p>On a follower, all pending reads share one ReadIndex request to the leader. The follower has only one such request
+ * in flight at a time. If the leader and the requesting follower together form a majority, the leader responds without
+ * contacting the other followers; see {@link Rules#confirmsItsOwnReads}.
  */
 final class ReadRounds {
 
@@ -59,7 +60,10 @@ final class ReadRounds {
         round = 0;
     }
 
-    /** Queues a read for the next round. {@code origin} is the requesting follower, or null for a local read. */
+    /**
+     * Queues a read until the leader's next check of its leadership (ReadIndex round). {@code origin} is the follower
+     * that forwarded the read, or null for a local read.
+     */
     void addOnLeader(@Nullable String origin, long context, long nowNanos) {
         waiting.add(origin, context, nowNanos + timeoutNanos);
     }
@@ -152,10 +156,12 @@ final class ReadRounds {
     }
 
     /**
-     * Postpones resending this follower's ReadIndex request to the leader. This method is called until the follower has
-     * verified that the entries it considers committed match the leader's log. (They can differ after an operator has
-     * forced the group to continue despite lost data.) Until then, the follower may not serve reads, so a response
-     * would be useless.
+     * Postpones resending this follower's ReadIndex request to the leader, because the follower cannot use a response
+     * yet.
+     *
+     * <p>A follower may serve reads only after verifying that its committed entries match the leader's log. Until that
+     * verification is complete, this method is called repeatedly. The entries can differ if an operator has forced the
+     * group to continue despite lost data.
      */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {
@@ -184,8 +190,8 @@ final class ReadRounds {
     }
 
     /**
-     * Fails all local reads and drops all forwarded reads. The followers detect the failure through their own timeouts
-     * or a term change.
+     * Fails all local reads, and drops without a response all reads that followers have forwarded. A follower notices
+     * that its read has failed when the read times out or the term changes.
      */
     void failAll(ReadFailure reason, @Nullable String leaderHint, Effects out) {
         confirmed.clear();

@@ -160,8 +160,8 @@ final class Replication {
     }
 
     /**
-     * Returns whether the leader is still waiting for a reachable follower's first response after an idle group has
-     * resumed its heartbeats. The leader waits for at most half an election timeout.
+     * Returns whether the leader is still waiting for responses after an idle group has resumed its heartbeats. The
+     * leader waits until each reachable follower has responded once, but for at most half an election timeout.
      */
     boolean awaitsContact(long nowNanos) {
         for (Progress peer : peers) {
@@ -262,17 +262,22 @@ final class Replication {
         if (acknowledged) {
             peer.matchIndex = 0; // The follower has lost acknowledged entries. Lowering matchIndex is always safe.
         }
-        // Move the follower's next index back over all entries that, according to the rejection, cannot match the
-        // follower's log. Never move it back to an entry that the follower has acknowledged (Ongaro, 3.5).
+        // The follower's rejection shows which entries cannot match the follower's log. Move the index of the next
+        // entry to send back past all those entries. Never move the index back to an entry that the follower has
+        // already acknowledged (Ongaro, 3.5).
         long candidate =
                 log.lastIndexNotAbove(Math.min(m.rejectHintIndex(), m.rejectedIndex() - 1), m.rejectHintTerm());
         peer.probeFrom(Math.max(candidate, peer.matchIndex) + 1);
     }
 
     /**
-     * Returns whether a follower's rejection of an append request is obsolete. A rejection is obsolete if, since
-     * sending the request, the leader has received an acknowledgement from the follower or has moved the follower's
-     * next index back.
+     * Returns whether a follower's rejection of an append request is obsolete. The rejection is obsolete if either of
+     * these events happened after the leader sent the request:
+     *
+     * <ul>
+     *   <li>The leader received an acknowledgement from the follower.
+     *   <li>The leader lowered the index of the next entry to send to the follower.
+     * </ul>
      */
     private static boolean isStale(Progress peer, long rejectedIndex, boolean acknowledged) {
         if (rejectedIndex == peer.nextIndex - 1) {

@@ -22,8 +22,8 @@ class Rules {
     }
 
     /**
-     * Returns whether a leader may serve reads. The leader does not know the latest commit index until it has committed
-     * the first entry of its term (Ongaro, 6.4).
+     * Returns whether a leader may serve reads. A new leader must first commit an entry of its own term, because until
+     * then the leader does not know the latest commit index (Ongaro, 6.4).
      */
     boolean servesReads(long commitIndex, long termStartIndex) {
         return commitIndex >= termStartIndex;
@@ -38,10 +38,10 @@ class Rules {
      * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
      * is allowed if the leader and this follower together form a majority.
      *
-     * <p>A follower sends a ReadIndex request on behalf of reads that have already begun. By sending the request in the
-     * leader's term, the follower confirms that the leader is still in office. The leader confirms the same by
-     * responding in that term. If these two members form a majority, a majority has confirmed the leadership after the
-     * reads began, as ReadIndex requires.
+     * <p>ReadIndex requires a majority to confirm the leadership after the reads have begun. A follower sends its
+     * ReadIndex request only after its reads have begun. Because the request carries the leader's term, the request is
+     * the follower's confirmation. The leader's response in the same term is the leader's confirmation. If these two
+     * members form a majority, no further confirmation is needed.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
@@ -54,15 +54,16 @@ class Rules {
 
     /**
      * Returns how long the leader may rely on a leader lease that it requested for {@code askedNanos}. The result is a
-     * tenth shorter, because the lease expires early on a follower whose clock runs faster than the leader's.
+     * tenth shorter than the requested duration. The margin is needed because a follower's clock may run faster than
+     * the leader's clock, so the lease may expire early on that follower.
      */
     long usableLease(long askedNanos) {
         return askedNanos - askedNanos / 10;
     }
 
     /**
-     * Returns whether a leader releases its leader lease when it instructs another member to campaign as part of a
-     * leadership transfer (Ongaro, 6.4.1).
+     * Returns whether a leader gives up its leader lease during a leadership transfer, when the leader instructs the
+     * successor to campaign (Ongaro, 6.4.1).
      */
     boolean releasesLease() {
         return true;
@@ -113,23 +114,27 @@ class Rules {
         return false;
     }
 
-    /** Returns whether a member votes normally although it may have lost acknowledged entries. */
+    /**
+     * Returns whether a member that may have lost acknowledged log entries is allowed to vote as if its log were
+     * intact.
+     */
     boolean votesWithoutMemory() {
         return false;
     }
 
     /**
-     * Returns whether a member assumes, without verification, that its committed entries match those of any leader.
-     * Raft normally guarantees this, but the guarantee does not hold after an operator has accepted data loss.
+     * Returns whether a member assumes, without checking, that its committed entries match every leader's entries. Raft
+     * normally guarantees that committed entries match. After an operator has accepted data loss, the guarantee no
+     * longer holds.
      */
     boolean takesCommittedForAgreed() {
         return false;
     }
 
     /**
-     * Returns whether the leader uses a separate timer to remind a follower that it needs a snapshot. The heartbeat
-     * timer is not sufficient: the messages that the leader sends to confirm reads restart the heartbeat timer, so it
-     * may never fire while reads keep arriving.
+     * Returns whether the leader uses a separate timer to remind a follower that the follower needs a snapshot. The
+     * heartbeat timer is unsuitable for the reminders. Each message that the leader sends to confirm reads restarts the
+     * heartbeat timer, so that timer may never fire while reads keep arriving.
      */
     boolean repeatsSnapshotNoticeUnderLoad() {
         return true;
@@ -144,15 +149,17 @@ class Rules {
 
     /**
      * Returns the index up to which committed entries may be read from the log on disk. Beyond that index, the disk may
-     * still hold a deposed leader's entries, because the entries that overwrite them are still being written.
+     * still hold outdated entries from a former leader. The committed entries that replace the outdated entries are
+     * still being written.
      */
     long readable(long durableIndex, long lastIndex) {
         return durableIndex;
     }
 
     /**
-     * Returns whether a member that installs a snapshot keeps the log entries that follow the snapshot. It keeps them
-     * only if its log has an entry with the index and term of the snapshot's last entry (Ongaro, figure 5.3).
+     * Returns whether a member that installs a snapshot keeps the log entries that follow the snapshot. The entries are
+     * kept only if the member's log contains the snapshot's last entry, with the same index and term (Ongaro, figure
+     * 5.3).
      */
     boolean keepsSuffix(boolean entryMatches) {
         return entryMatches;

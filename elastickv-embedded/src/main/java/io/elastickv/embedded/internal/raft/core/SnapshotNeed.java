@@ -2,7 +2,10 @@ package io.elastickv.embedded.internal.raft.core;
 
 import org.jspecify.annotations.Nullable;
 
-/** Tracks whether this member needs a snapshot, and decides when the Raft core asks its caller to fetch one. */
+/**
+ * Tracks whether this member needs a snapshot. This class also decides when the Raft core asks its caller to fetch the
+ * snapshot.
+ */
 final class SnapshotNeed {
 
     private final CoreState s;
@@ -26,8 +29,9 @@ final class SnapshotNeed {
     }
 
     void required(long leastIndex) {
-        // The leader lowers the index if it cannot write a new checkpoint. A delayed notice does no harm, because the
-        // leader repeats its notice until this member has a sufficient snapshot.
+        // Accept the index even if it is lower than before. The leader lowers the index that a snapshot must reach when
+        // no new checkpoint can be written. An outdated index from a delayed message does no harm, because the leader
+        // repeats the current index until this member has a sufficient snapshot.
         leastOfLeader = leastIndex;
         s.workPending = true;
     }

@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.raft.log;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how long the log's writer thread waits for more batches before it writes a frame (the batches of one group
- * commit), so that one sync covers more batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under
- * load, when more batches are likely to arrive.
+ * Decides how long the log's writer thread waits for more batches of records before it writes and syncs. Waiting lets
+ * one sync cover more batches. Like PostgreSQL's {@code commit_delay}, the delay applies only under load, when more
+ * batches are likely to arrive.
  *
- * <p>Sometimes no batch arrives during a delay, for example because the only client is waiting for its responses. After
- * such a useless delay, the next few frames are written without one.
+ * <p>Sometimes the writer thread waits for more batches and none arrives, for example because the only client is
+ * waiting for its responses. After such a useless wait, the next few log writes start without waiting.
  *
  * <p>Only the writer thread uses this class.
  */
@@ -24,14 +24,14 @@ final class CommitDelay {
     private static final long MIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /**
-     * The maximum number of consecutive log writes that skip the delay because an earlier delay collected no further
-     * batches.
+     * The maximum number of consecutive log writes that start without waiting for more batches. The writer thread skips
+     * the wait for some time after a wait in which no batch arrived.
      */
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * How many group commits run without a delay after a useless delay, which is one during which no batch arrived. The
-     * number doubles with each consecutive useless delay.
+     * How many log writes start without waiting for more batches after a useless wait. A wait is useless if no batch
+     * arrives during it. The number doubles with each consecutive useless wait.
      */
     private int skipped;
 
@@ -42,8 +42,8 @@ final class CommitDelay {
      * delay.
      *
      * @param lastRecords the number of records in the previous frame
-     * @param lastNanos the time that writing and syncing the previous frame took, which is the time that avoiding one
-     *     frame would save
+     * @param lastNanos the duration of the previous write and sync. Combining two writes into one would save this much
+     *     time.
      */
     long nanos(long lastRecords, long lastNanos) {
         if (lastRecords < MIN_RECORDS || lastNanos < MIN_NANOS) {

@@ -4,15 +4,16 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The exact locations of consecutive entries of one group within one segment file. A location is an offset, relative to
- * the first of the entries, and a length. A {@link Builder} encodes a location in about three bytes.
+ * The exact locations of a run of consecutive entries of one Raft group within one segment file. Each location consists
+ * of an offset and a length. The offset is measured from the first entry of the run. A {@link Builder} encodes a
+ * location in about three bytes.
  */
 final class EntryLocations {
 
     /**
-     * Two entries are read with one system call if at most this many bytes lie between them. If only one group writes
-     * to the log, its entries are separated by at most a frame header and a record with the commit index. The limit is
-     * large enough for both.
+     * The largest gap, in bytes, between two log entries that are still read with a single system call. If only one
+     * Raft group writes to the log, a gap contains at most the header of the next write (a frame header) and a
+     * commit-index record. The limit is large enough for that header and that record together.
      */
     private static final int MAX_GAP_BYTES = 128;
 
@@ -36,8 +37,9 @@ final class EntryLocations {
     }
 
     /**
-     * Returns the distance in bytes from the first entry to the end of a read that starts at entry number
-     * {@code entry}. The read includes the entries before number {@code limit} that follow without a large gap.
+     * Returns where a single disk read ends if it starts at entry number {@code entry}. The read extends over the
+     * following entries, and stops at a large gap or before entry number {@code limit}. The result is a distance in
+     * bytes from the first entry that this object describes.
      */
     long endOfRead(int entry, int limit) {
         int last = entry;

@@ -62,16 +62,17 @@ final class FrameScanner {
     }
 
     /**
-     * Returns whether the last checked frame is a barrier, which means that all earlier frames were durable when it was
-     * written.
+     * Returns whether the last checked frame (the records of one log write) is marked as a barrier. The mark means that
+     * all earlier frames were durable when the marked frame was written.
      */
     boolean isBarrier() {
         return barrier;
     }
 
     /**
-     * Returns the record headers of the last checked frame, one after another from position 0. The headers are copied
-     * during the check, so that a frame that is larger than the read buffer need not be read twice.
+     * Returns the record headers of the last checked frame (the records of one log write). The headers are stored one
+     * after another, from position 0. The check copies the headers into this buffer, so that a frame larger than the
+     * read buffer need not be read twice.
      */
     ByteBuffer headers() {
         return headers;

@@ -13,9 +13,11 @@ import org.slf4j.LoggerFactory;
  * frame, and are synced once. Each record is then made visible in the log of its Raft group, and the batches'
  * completion callbacks are called in order.
  *
- * <p>If the heap is full, {@link #run} throws an {@link OutOfMemoryError}, and the next call resumes at the step that
- * failed. Only the thread that holds the right to write to the log (the {@link WriterRole}) may use this class, unless
- * a method states otherwise.
+ * <p>If the heap is full, {@link #run} throws an {@link OutOfMemoryError}. The next call to {@code run} resumes at the
+ * step that failed.
+ *
+ * <p>Unless a method states otherwise, only the thread that currently has the right to write to the log (the
+ * {@link WriterRole}) may use this class.
  */
 final class GroupCommit {
 
@@ -24,9 +26,11 @@ final class GroupCommit {
     private static final long UNWRITTEN = -1;
 
     /**
-     * The size from which the duration of a write is dominated by disk bandwidth. Only writes of at least this size
-     * count as time during which the disk is saturated. A disk that is continuously busy syncing smaller writes still
-     * has spare capacity, because more load would only put more batches into each write.
+     * The size from which a log write is limited mainly by disk bandwidth. The disk counts as saturated only during
+     * writes of at least this size.
+     *
+     * <p>Smaller writes do not count as saturation, even if the disk is syncing them all the time. Such a disk still
+     * has spare capacity, because more load would simply put more batches into each write.
      */
     private static final long BULK_BYTES = 256 << 10;
 
@@ -166,8 +170,8 @@ final class GroupCommit {
     }
 
     /**
-     * Writes the batches and makes their records visible in their groups. Returns null on success, or otherwise the
-     * failure, after which the log rejects all further writes.
+     * Writes the batches, and makes each record visible in the log of its Raft group. Returns null on success, and the
+     * exception on failure. After a failure, the log rejects all further writes.
      */
     private @Nullable Throwable write() {
         try {
@@ -236,8 +240,8 @@ final class GroupCommit {
         try {
             LOG.error("the completion callback of a log batch threw an exception", thrown);
         } catch (OutOfMemoryError e) {
-            // Ignore the failure to log. If this error propagated, the caller would retry and run the batch's
-            // completion callback a second time.
+            // Ignore that the log message could not be written. If this error propagated, the caller would retry and
+            // run the batch's completion callback a second time.
         }
     }
 }

@@ -36,8 +36,9 @@ public final class GroupLog {
     private long forgottenUpToTerm;
 
     /**
-     * Each of these four fields identifies the segment that contains the group's newest record of one kind: term and
-     * vote, commit index, compaction, and loss or recovery of entries. A field is 0 if there is no record of its kind.
+     * Each of the next four fields holds the number of the segment file with the group's newest record of one kind. The
+     * kinds are (1) term and vote, (2) commit index, (3) compaction, and (4) loss or recovery of entries. A field is 0
+     * if the group has no record of that kind.
      */
     private long hardStateSegment;
 
@@ -105,9 +106,9 @@ public final class GroupLog {
     }
 
     /**
-     * Returns whether entries that this replica has acknowledged may be missing. The term and the vote are never
-     * missing. The result stays true across restarts until a {@link LogBatch#addMemoryRecovered} record is written. The
-     * result is false for a group that the log has never stored.
+     * Returns whether entries that this replica has acknowledged may be missing from the log. Once true, the result
+     * stays true, even across restarts, until a {@link LogBatch#addMemoryRecovered} record is written. For a group that
+     * the log has never stored, the result is false. Only entries can be missing, never the term or the vote.
      */
     public synchronized boolean memoryLost() {
         return forgottenUpToTerm > 0;
@@ -181,8 +182,9 @@ public final class GroupLog {
         } else if (item == null) {
             long index = batch.commitIndex(i);
             if (index > pending.lastIndex) {
-                // A commit index must not be written before the entries that it covers. Those entries may replace
-                // existing entries, and until they do, the commit index would mark the old entries as committed.
+                // A commit index must be written after the entries that it covers. The covered entries may be
+                // replacements for old entries in the log. If the commit index were written first, it would wrongly
+                // mark the old entries as committed.
                 return "commit index " + index + " is beyond the last entry, " + pending.lastIndex;
             }
             pending.commit(index);
@@ -191,8 +193,9 @@ public final class GroupLog {
     }
 
     /**
-     * Makes durable records of the batch visible through this group's accessors, starting with record
-     * {@link LogBatch#published} and ending with record {@code to - 1}. The caller must hold the {@link WriterRole}.
+     * Makes a range of the batch's durable records visible through this group's accessors. The range starts at record
+     * {@link LogBatch#published} and ends at record {@code to - 1}. The caller must hold the {@link WriterRole}, which
+     * is the right to write to the log.
      *
      * <p>The call can be repeated after an {@link OutOfMemoryError}, because the batch remembers which record is next
      * and where that record is in the log ({@link LogBatch#position}).
@@ -304,8 +307,8 @@ public final class GroupLog {
     /**
      * Applies a durable record which states that the replica may have lost acknowledged entries.
      *
-     * @param upToTerm the highest term whose entries may be missing. An earlier release wrote 0 here, in which case the
-     *     group's current term is used.
+     * @param upToTerm the highest term whose entries may be missing. Records from an earlier release of Elastickv
+     *     contain 0 here. For such a record, the group's current term is used instead.
      */
     synchronized void forgot(long upToTerm, long position) {
         forgottenUpToTerm = upToTerm > 0 ? upToTerm : Math.max(1, durable.hardState.term());
@@ -327,8 +330,9 @@ public final class GroupLog {
     }
 
     /**
-     * Finishes the replay at startup. Must be called before the writer thread starts. Returns null if the entries
-     * continue directly after the last compacted entry, and otherwise a description of the missing entries.
+     * Finishes the replay of the log at startup, and checks that no entries are missing after the last compacted entry.
+     * Returns a description of the missing entries, or null if none are missing. Must be called before the writer
+     * thread starts.
      */
     synchronized @Nullable String recovered() {
         String problem = durable.settle();
@@ -347,9 +351,15 @@ public final class GroupLog {
     }
 
     /**
-     * Copies to {@code batch} the records that the group would otherwise lose when the segments before {@code start}
-     * are freed. The group needs its newest record of each of these kinds: term and vote, compaction, commit index, and
-     * loss of entries. No write may be in progress.
+     * Copies to {@code batch} the group's records that must survive when the segment files before {@code start} are
+     * freed. No log write may be in progress. The group needs its newest record of each of these kinds:
+     *
+     * <ul>
+     *   <li>term and vote
+     *   <li>compaction
+     *   <li>commit index
+     *   <li>loss of entries
+     * </ul>
      */
     synchronized void carryOver(LogBatch batch, long start) {
         if (hardStateSegment != 0 && hardStateSegment < start) {
@@ -390,9 +400,9 @@ public final class GroupLog {
     }
 
     /**
-     * The locations of the entries {@code from} to {@code to} at the time when this object was created. A location
-     * stays valid until its segment is freed, because records never change in place. After that, the segment's file may
-     * be reused for other data.
+     * The file locations of the entries {@code from} to {@code to}, as they were when this object was created. Records
+     * never change in place, so a location stays valid until its segment is freed. Once the segment is freed, the
+     * segment's file may be reused for other data.
      */
     record ReadPlan(int groupId, long from, long to, SparseIndex.Points points, TermRuns terms) {
 

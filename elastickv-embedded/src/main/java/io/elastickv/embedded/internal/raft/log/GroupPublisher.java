@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the records of a frame to the logs of their Raft groups. A frame is a list of record batches that are written
- * to disk together. {@link #accept} validates the records before the write, and {@link #publish} makes them visible
- * once they are durable.
+ * Passes each record of a frame to the log of the record's Raft group. A frame is a list of record batches that are
+ * written to disk together. Before the write, {@link #accept} validates the records. Once the records are durable,
+ * {@link #publish} makes them visible to readers.
  *
  * <p>{@link #accept} and {@link #publish} throw an {@link OutOfMemoryError} if the heap is full. Calling the method
  * again with the same frame resumes at the record that failed. Only the thread that holds the right to write to the log
@@ -23,7 +23,8 @@ final class GroupPublisher {
     }
 
     /**
-     * Validates the records and registers them with the logs of their groups, without making them visible yet.
+     * Validates each record and registers the record with the log of its Raft group. The records are not visible to
+     * readers yet.
      *
      * @throws LogMisuseException if a record is inconsistent with its group's earlier records
      */

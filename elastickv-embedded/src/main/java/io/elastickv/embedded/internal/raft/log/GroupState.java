@@ -11,17 +11,21 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The term never decreases, and the vote never changes within a term.
  *   <li>Entries leave no gaps, replace only entries above the commit index, and have non-decreasing terms.
- *   <li>A base (the index up to which entries are compacted) never contradicts committed entries.
+ *   <li>A compaction record, which states the index and term of the last compacted entry, never contradicts committed
+ *       entries.
  * </ul>
  *
  * <p>If the log's oldest segment files have been freed, the replay at startup begins in the middle of the log. The
  * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
  * this index, the group is called <em>unanchored</em>.
  *
- * <p>Until the replay knows how far the group's log was compacted, the entries that it finds may start at any index and
- * may skip indexes. The skipped entries were in segment files that have been freed, and a file is freed only after its
- * entries have been compacted. Compaction always covers a prefix of the log, so all entries before the skipped ones
- * have been compacted too. At the end of the replay, {@link #settle} checks that no uncompacted entry is missing.
+ * <p>When the replay at startup begins in the middle of the log, it does not know at first how far the group's log was
+ * compacted. Until the replay learns the compacted index, it accepts entries that start at any index or skip indexes.
+ * At the end of the replay, {@link #settle} checks that no uncompacted entry is missing.
+ *
+ * <p>When the replay finds a gap in the indexes, the entries before the gap are no longer needed. The entries in the
+ * gap were in freed segment files, and a file is freed only after its entries have been compacted. Compaction always
+ * covers a prefix of the log, so the entries before the gap have been compacted too.
  *
  * <p>This class is not thread-safe.
  */
@@ -37,9 +41,11 @@ final class GroupState {
     long baseTerm;
 
     /**
-     * The index of the first entry. Normally this is {@code base + 1}, the index after the last compacted entry. If the
-     * oldest log files have been freed, the replay at startup begins in the middle of the log. This field can then have
-     * another value until the replay finds the record that states how far the log was compacted.
+     * The index of the first entry. Normally the value is {@code base + 1}, the index after the last compacted entry.
+     *
+     * <p>The first index can differ from {@code base + 1} during the replay at startup. If the oldest log files have
+     * been freed, the replay begins in the middle of the log. The replay then does not know {@code base} until it finds
+     * a record that states how far the log was compacted.
      */
     long firstIndex;
 
@@ -49,9 +55,9 @@ final class GroupState {
     long commitIndex;
 
     /**
-     * Whether the last appended entry was not contiguous with the earlier entries, which were therefore discarded. This
-     * happens only during a replay that starts in the middle of the log. The caller must then discard the file
-     * positions and the configurations of the earlier entries too.
+     * Whether the most recent append discarded all earlier entries, because the new entry's index was not contiguous
+     * with theirs. Such an append happens only at startup, in a replay that starts in the middle of the log. If this
+     * field is true, the caller must also discard the file positions and the configurations of the earlier entries.
      */
     boolean restarted;
 
@@ -118,9 +124,13 @@ final class GroupState {
     }
 
     /**
-     * Returns whether compacting the log up to an entry with the given index and term discards all existing entries.
-     * That is the case if the index is beyond the last entry, or if an uncompacted entry at that index has a different
-     * term.
+     * Returns whether all existing entries must be discarded when the log is compacted up to the given index and term.
+     * The result is true in two cases:
+     *
+     * <ul>
+     *   <li>The index is beyond the last entry.
+     *   <li>The log has an uncompacted entry at the index, and that entry has a different term.
+     * </ul>
      */
     boolean baseReplacesAll(long index, long term) {
         return index > lastIndex || (index > base && terms.termAt(index) != term);
@@ -148,8 +158,8 @@ final class GroupState {
             return "base " + index + " of term " + term + " fits none of the entries " + firstIndex + " to "
                     + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            // The log is compacted up to index, but the entries replayed so far start later than at index + 1. A later
-            // record in the log must either supply the entries in between or mark them as compacted.
+            // The log is compacted up to index, but there is a gap between index and the first entry replayed so far. A
+            // later record in the log must either supply the entries in the gap or mark them as compacted.
             setBase(index, term);
             return null;
         } else if (hasEntries()) {
@@ -164,10 +174,11 @@ final class GroupState {
     }
 
     /**
-     * Checks a record which states that the log is compacted up to the entry with the given {@code index} and
-     * {@code term}. Returns whether the record conflicts with the known entries or with the previous compaction. Call
-     * this method only for a record that keeps the entries after {@code index}. A record that discards all entries need
-     * not match them.
+     * Returns whether a compaction record conflicts with the known entries or with the previous compaction. The record
+     * states that the log is compacted up to the entry with the given {@code index} and {@code term}.
+     *
+     * <p>Call this method only for a compaction that keeps the entries after {@code index}. A compaction that discards
+     * all entries is allowed to conflict with the discarded entries.
      */
     private boolean contradicts(long index, long term) {
         if (index == base) {

@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the log pause while the heap is full and resume afterwards. The log shares the heap with the application, so any
- * request may fill the heap, and memory usually becomes available again shortly afterwards. Each instance is used by
- * one thread.
+ * Lets the log pause while the heap is full, and resume when memory is available again. The log shares the heap with
+ * the application, so any request may fill the heap. The shortage usually lasts only a short time. Each instance is
+ * used by one thread.
  */
 final class HeapShortage {
 

@@ -20,14 +20,16 @@ import org.slf4j.LoggerFactory;
  * entries of its own group instead of scanning the entries of all groups (ADR 0040).
  *
  * <p>For a large log, the locations (offsets and lengths) of all entries do not fit on a small heap. The locations are
- * therefore collected in blocks called pages. Only the newest pages stay on the heap, and the others are moved to a
- * temporary file. The file is never synced, because opening the log rebuilds the locations.
+ * therefore collected in blocks called pages. Only the newest pages stay on the heap, and older pages are moved to a
+ * temporary file. The temporary file is never synced, because the locations are rebuilt whenever the log is opened.
  *
- * <p>The locations only save time. If the file cannot be written or is corrupt, {@link #get} returns null and the
- * reader scans the segment instead.
+ * <p>The stored entry locations only speed up reads, and the log works without them. If the temporary file with the
+ * locations cannot be written or is corrupt, {@link #get} returns null. The reader then finds the entries by scanning
+ * the segment file.
  *
- * <p>Any thread may call {@link #get}. Only the recovery, and afterwards the holder of the {@link WriterRole}, may call
- * the other methods. No I/O is done while the lock is held.
+ * <p>Any thread may call {@link #get}. At startup, only the log's recovery may call the other methods. After startup,
+ * only the thread with the right to write to the log (the {@link WriterRole}) may call them. No I/O is done while this
+ * object's lock is held.
  */
 final class LocationStore {
 
@@ -122,7 +124,8 @@ final class LocationStore {
         } catch (IOException e) {
             LOG.debug("{} cannot be read, so the reader scans the segment", path, e);
         }
-        // The checksum also detects that the page was released and its slot reused during the read.
+        // During the read, the page may have been discarded and its place in the file reused. The checksum detects that
+        // case too.
         byte[] locations = Arrays.copyOf(found.array(), length - Integer.BYTES);
         return !found.hasRemaining() && found.getInt(locations.length) == checksum(handle, locations)
                 ? locations

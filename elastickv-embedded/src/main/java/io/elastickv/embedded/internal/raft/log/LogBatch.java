@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The records that one event-loop iteration needs to make durable, for any number of groups. The records are written
  * atomically and in the order in which they were added.
  *
- * <p>One thread builds the batch and passes it to {@link NodeLog#submit} once. The batch must not be modified
- * afterwards. The log owns the entries' payloads until it calls the batch's {@link Completion}.
+ * <p>A single thread builds the batch and then passes the batch to {@link NodeLog#submit}, exactly once. The batch must
+ * not be modified afterwards. The log owns the entries' payloads until the batch's {@link Completion} is called.
  */
 public final class LogBatch {
 
@@ -20,8 +20,8 @@ public final class LogBatch {
      * Receives the outcome of a batch. This callback is called on the thread that wrote the batch, which is either the
      * log's writer thread or a caller of {@link NodeLog#commitHere}. An implementation must not block or throw.
      *
-     * <p>The callback is normally called exactly once. The exception is a callback that runs out of memory before it
-     * has had any effect. It may throw the {@link OutOfMemoryError}, and is then called again.
+     * <p>The callback is normally called exactly once. If the callback runs out of memory before it has had any effect,
+     * it may throw the {@link OutOfMemoryError}. In that case the log calls the callback again.
      */
     public interface Completion {
 
@@ -53,8 +53,8 @@ public final class LogBatch {
     private boolean submitted;
 
     /**
-     * For each record, the log of its group, or null if the record belongs to the node as a whole. Only the thread that
-     * holds the {@link WriterRole} accesses this field and the fields below it.
+     * The log of each record's Raft group. An element is null if the record belongs to the node as a whole. Only the
+     * thread with the right to write to the log (the {@link WriterRole}) accesses this field and the following fields.
      */
     @Nullable
     GroupLog[] groups = new @Nullable GroupLog[0];
@@ -62,8 +62,8 @@ public final class LogBatch {
     /** The number of records that have passed validation. */
     int accepted;
     /**
-     * The number of this batch's records that readers of the groups' logs can already see. {@link #position} is the
-     * position in the node's log of the first record that they cannot see yet.
+     * The number of this batch's records that are already visible to readers. For the next record, which is not visible
+     * yet, {@link #position} holds the position in the node's log.
      */
     int published;
 
@@ -93,8 +93,9 @@ public final class LogBatch {
     /** Adds an entry of a group. The entry replaces any existing entries from its index onward. */
     public LogBatch add(int groupId, LogEntry entry) {
         append(groupId, entry, entry.payload().length);
-        // A configuration entry is synced in every durability mode. If a group's only voter added members and then lost
-        // that entry in a crash, it could consider itself the only voter again and become a second leader.
+        // A configuration entry (a membership change) is synced in every durability mode. Suppose that a group's only
+        // voter added members and then lost that entry in a crash. The voter would believe that it is still the only
+        // voter, and could become a second leader.
         mustSync |= entry.kind() == EntryKind.CONFIGURATION;
         return this;
     }
@@ -114,12 +115,14 @@ public final class LogBatch {
 
     /**
      * Adds a record that compacts the group's log up to {@code index}, because a durable checkpoint covers those
-     * entries. The last compacted index is called the base. The group's commit index is raised to at least
-     * {@code index}. The record has no effect if the log is already compacted up to {@code index}.
+     * entries. The last compacted index is called the base.
      *
-     * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. If the log contains an
-     * entry with that index and term, the later entries are kept. If it does not, the checkpoint must have come from
-     * another replica. All entries are then discarded, and the log continues after {@code index}.
+     * <p>The record also raises the group's commit index to at least {@code index}. If the log is already compacted up
+     * to {@code index}, the record has no effect.
+     *
+     * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. If the log contains that
+     * entry, the later entries are kept. If the log has no entry with that index and term, the checkpoint must have
+     * come from another replica. In that case all entries are discarded, and the log continues after {@code index}.
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -128,8 +131,8 @@ public final class LogBatch {
     }
 
     /**
-     * Adds a record that deletes all state of a group, because its replica has left this node. If the group returns
-     * later, it starts without entries, term or vote.
+     * Adds a record that deletes all stored state of a Raft group, because the group's replica has left this node. If
+     * the node later gets a replica of the group again, that replica starts without entries, term or vote.
      */
     public LogBatch addRemoved(int groupId) {
         append(groupId, Control.REMOVED, 0);
@@ -149,8 +152,8 @@ public final class LogBatch {
     }
 
     /**
-     * Adds a record which states that a replica that may have lost acknowledged entries now has all of them again. The
-     * record has no effect unless {@link GroupLog#memoryLost} is true.
+     * Adds a record which states that the replica has recovered all acknowledged entries that it may have lost. The
+     * record has an effect only if {@link GroupLog#memoryLost} is true.
      */
     public LogBatch addMemoryRecovered(int groupId) {
         append(groupId, Control.MEMORY_RECOVERED, 0);
@@ -182,9 +185,13 @@ public final class LogBatch {
     record MemoryLost(long upToTerm) {}
 
     /**
-     * A record that belongs to the node and not to a group. It has one of two kinds. {@link LogFormat#RECORD_START}
-     * names the oldest segment file of the log that is still needed. {@link LogFormat#RECORD_MARK} states that the log
-     * was opened, was closed or continues in another segment file.
+     * A log record that belongs to the node as a whole instead of one Raft group. There are two kinds:
+     *
+     * <ul>
+     *   <li>{@link LogFormat#RECORD_START} names the oldest segment file of the log that is still needed.
+     *   <li>{@link LogFormat#RECORD_MARK} records one of three events: the log was opened, the log was closed, or the
+     *       log continues in another segment file.
+     * </ul>
      */
     record NodeRecord(byte kind, byte code, long index, String text) {}
 

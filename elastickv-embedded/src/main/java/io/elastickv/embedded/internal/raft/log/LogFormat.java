@@ -18,9 +18,9 @@ final class LogFormat {
     static final long SEGMENT_MAGIC = 0x454b5657414c0d0aL;
 
     /**
-     * The number of bytes that are reserved for a segment's header. The value equals the largest disk sector size in
-     * common use, so the header shares no sector with other data, and appending to the segment never rewrites the
-     * header's sector.
+     * The number of bytes that are reserved for the header of a segment file. The value equals the largest disk sector
+     * size in common use, so the header shares no sector with other data. As a result, appending to the segment never
+     * rewrites a sector that holds the header.
      */
     static final int SEGMENT_HEADER_BYTES = 4096;
 
@@ -60,8 +60,8 @@ final class LogFormat {
 
     /**
      * {@code BASE_KEEPS_SUFFIX} and {@code BASE_REPLACES_ALL} specify whether a compaction keeps or discards the
-     * entries after the compacted index. A compaction record stores the value in the header byte that an entry record
-     * uses for the entry's kind.
+     * entries after the compacted index. The value is stored in one byte of the compaction record's header. In the
+     * record of a log entry, the same byte holds the entry's kind.
      */
     static final byte BASE_KEEPS_SUFFIX = 0;
 
@@ -74,14 +74,14 @@ final class LogFormat {
     static final byte MARK_CONTINUED = 3;
 
     /**
-     * A flag in a frame's record count. The flag means that all earlier frames were durable when this frame was
-     * written.
+     * A flag that is stored in the record count of a frame (the records of one log write). The flag means that all
+     * earlier frames were durable when this frame was written.
      */
     static final int FRAME_BARRIER = 1 << 31;
 
     /**
-     * {@code VOTE_NONE} and {@code VOTE_PRESENT} specify whether a term-and-vote record contains a vote. The record
-     * stores the value in the header byte that an entry record uses for the entry's kind.
+     * {@code VOTE_NONE} and {@code VOTE_PRESENT} specify whether a term-and-vote record contains a vote. The value is
+     * stored in one byte of the record's header. In the record of a log entry, the same byte holds the entry's kind.
      */
     static final byte VOTE_NONE = 0;
 
@@ -212,10 +212,12 @@ final class LogFormat {
     }
 
     /**
-     * Returns the mask that is XORed into each record's checksum. The mask is derived from the segment's random salt,
-     * so it differs for each use of a file. If a crash interrupts a write to a reused file, an intact record from the
-     * file's earlier use may lie exactly where a new record was expected. The mask ensures that the old record fails
-     * the checksum.
+     * Returns the mask that is XORed into each record's checksum. The mask is derived from the segment's salt, a random
+     * number that changes each time a file is reused.
+     *
+     * <p>The mask keeps old records in a reused file from being accepted as new records. If a crash interrupts a write,
+     * an intact old record may lie exactly where a new record was expected. The old record was written with a different
+     * mask, so its checksum does not match.
      */
     static int recordMask(long salt) {
         return Long.hashCode(salt);

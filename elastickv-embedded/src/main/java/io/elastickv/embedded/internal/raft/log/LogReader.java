@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads durable entries on a dedicated thread. Even a caller that blocks for the result does not read on its own
- * thread, because an interrupt during the read would close the {@code FileChannel}. The dedicated thread is never
- * interrupted.
+ * Reads durable log entries on a dedicated thread, which is never interrupted. Interrupting a thread during a read
+ * would close the {@code FileChannel}. All reads therefore run on the dedicated thread, even if the caller blocks until
+ * the result is available.
  */
 final class LogReader {
 
@@ -199,9 +199,11 @@ final class LogReader {
     }
 
     /**
-     * Throws an {@link EntriesGoneException} if the first segment of a read has been freed. A segment's file may be
-     * freed and reused during a read, which invalidates the bytes that were read. This method must therefore be called
-     * after the read. The log records that a segment is freed before it modifies the file, so the check cannot miss a
+     * Throws an {@link EntriesGoneException} if the first segment of a read has been freed. This method must be called
+     * after the read.
+     *
+     * <p>A segment's file may be freed and reused while it is being read, and the bytes read are then invalid. The log
+     * always marks a segment as freed before it modifies the file. A check after the read therefore detects every
      * reuse.
      */
     private void requireNotFreed(GroupLog.@Nullable ReadPlan plan, GroupLog group, long from) {

@@ -15,28 +15,36 @@ import org.slf4j.LoggerFactory;
 /**
  * Replays the log at startup, and distinguishes a write that a crash has interrupted from actual corruption.
  *
- * <p>The log is written in frames, each of which holds a batch of records that are synced together. The only writer
+ * <p>The log is written in frames. A frame is a batch of records that are synced together. The log's single writer
  * starts a frame only after all earlier frames are durable. A valid frame header therefore proves that all earlier data
- * was durable and may have been acknowledged. Recovery distinguishes three cases:
+ * was durable and may have been acknowledged.
+ *
+ * <p>Recovery distinguishes three kinds of data that it cannot use:
  *
  * <ul>
- *   <li>Unreadable data that is followed by a valid frame is corrupt. The node must not start, because it would have
- *       lost entries or votes.
- *   <li>Unreadable data that is not followed by a valid frame is the last write of a crashed process. That write was
- *       never acknowledged and is discarded.
+ *   <li>If unreadable data is followed by a valid frame (a later write), the log is corrupt. The node must not start,
+ *       because entries or votes that were durable are now lost.
+ *   <li>If no valid frame (no later write) follows the unreadable data, the data is the incomplete last write of a
+ *       crashed process. That write was never acknowledged and is discarded.
  *   <li>Stale data from an earlier use of the file is ignored. Such data is recognized by its salt, which is a random
  *       number that differs for each use of a file.
  * </ul>
  *
- * <p>With {@link Durability#MEMORY}, most frames (batches of records) are not synced, so a valid frame does not prove
- * that the earlier frames were durable. A frame that is written when all earlier frames are durable carries a mark and
- * is called a <em>barrier</em>. Recovery needs these marks only after a crash of the operating system. If only the
- * process has crashed, the operating system still has all writes, so recovery works as if every frame had been synced.
+ * <p>With {@link Durability#MEMORY}, most frames (batches of records) are not synced. A valid frame then does not prove
+ * that the earlier frames were durable. The writer therefore marks a frame as a <em>barrier</em> if all earlier frames
+ * are durable when the frame is written.
  *
- * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced frame (batch of
- * records) may be missing. Recovery then records for every Raft group that acknowledged entries may have been lost.
- * When recovery meets unreadable data, it looks for a later frame whose mark states that all earlier frames were
- * durable. If there is one, the log is corrupt. Otherwise, the log is cut off at the unreadable data.
+ * <p>In {@code MEMORY} mode, the treatment of unsynced writes depends on what has crashed. If only the process has
+ * crashed, the operating system still has all writes. Recovery then ignores the barrier marks and works as if every
+ * write had been synced.
+ *
+ * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced write may be missing.
+ * Recovery then records for every Raft group that acknowledged entries may have been lost.
+ *
+ * <p>After a crash of the operating system in {@code MEMORY} mode, unreadable data may simply be a write that was never
+ * synced. Recovery therefore looks for a later barrier, which is a write marked to show that all earlier data was
+ * durable. If a later barrier exists, the log is corrupt. If no later barrier exists, the log is cut off at the
+ * unreadable data.
  */
 final class LogRecovery {
 
@@ -78,8 +86,9 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether this startup detected that unsynced writes may have been lost. A loss that an earlier startup
-     * detected is not reported again, because it is already recorded in the logs of the affected groups.
+     * Returns whether this startup detected that unsynced writes may have been lost. The result does not include a loss
+     * that an earlier startup detected. The earlier startup has already recorded that loss in the logs of the affected
+     * groups.
      */
     boolean isMemoryLost() {
         return memoryLost;
@@ -205,17 +214,17 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // Recovery normally erases the remains of an interrupted write. In a reused file, it cannot find those
-            // remains, because they look like the file's old contents. If a second write at the same offset were
-            // interrupted too, the records of the two writes could be confused. So if the last segment is a reused file
-            // and the log was not closed cleanly, the writer continues in a new segment.
+            // If the last segment is a reused file and the log was not closed cleanly, continue in a new segment.
+            // Recovery normally erases the remains of an interrupted write. In a reused file, the remains cannot be
+            // found, because they look like the file's old contents. If a new write at the same offset were also
+            // interrupted, the records of the two writes could be confused.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);
             }
-            // The recovered data must be durable, but it may still be only in the page cache. If an earlier sync
-            // failed, the operating system may even treat the cached pages as already written, and a new sync would
-            // skip them. The data is therefore written again before it is synced.
+            // Write the recovered data again and then sync it, because the data may exist only in the page cache. A
+            // sync alone is not enough. After an earlier failed sync, the operating system may treat the cached pages
+            // as already written, and a new sync would skip those pages.
             rewrite(file, 0, LogFormat.SEGMENT_HEADER_BYTES);
             rewrite(file, lastBarrier, at);
             file.force(true);
@@ -286,8 +295,8 @@ final class LogRecovery {
     }
 
     /**
-     * Erases a torn write. The file was filled with zeros before its first frame was written, so any non-zero bytes
-     * after the last valid frame come from a write that a crash interrupted.
+     * Erases the remains of a write that a crash interrupted. The file was filled with zeros before its first use. Any
+     * non-zero bytes after the last complete write (frame) therefore belong to the interrupted write.
      */
     private void cutOff(Segment segment, NodeFile file, long at) throws IOException {
         String problem = scanner.problem();

@@ -26,16 +26,17 @@ final class LogWriter implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
 
     /**
-     * Once a frame (the batches that share one write and sync) has reached this size, no more batches are added to it.
-     * The size is large enough to amortize the sync, and small enough that the batches still in the queue do not wait
-     * too long.
+     * The size at which the writer stops adding batches to a frame. A frame is the set of batches that share one write
+     * and one sync. The size is large enough to amortize the cost of the sync. It is also small enough that the batches
+     * left in the queue do not wait too long.
      */
     private static final long MAX_FRAME_BYTES = 4 << 20;
 
     /**
-     * The maximum number of records that an event loop writes itself instead of leaving them to the writer thread. More
-     * records indicate a high load, under which an event loop should not wait for the disk. In measurements with one
-     * event loop, writing up to this many records directly was faster and used less CPU time.
+     * The maximum number of records that an event loop writes to the log itself instead of leaving them to the writer
+     * thread. More records indicate a high load, and under a high load an event loop should not wait for the disk. In
+     * measurements with one event loop, writing up to this many records directly was faster than using the writer
+     * thread, and used less CPU time.
      */
     private static final int MAX_RECORDS_HERE = 4;
 
@@ -65,9 +66,9 @@ final class LogWriter implements Runnable {
     private final HeapShortage shortage;
 
     /**
-     * Whether a call of {@link #step} is in progress. That method writes batches only in a simulation, where the log
-     * runs without threads. A batch's completion callback may call back into this class in the middle of such a write,
-     * and the flag lets this class detect that.
+     * Whether a call to {@link #step} is in progress. A simulation calls {@code step} to write batches, because its log
+     * has no threads. In the middle of such a write, a batch's completion callback may call this class again. This flag
+     * lets the class detect the reentrant call.
      */
     private boolean passing;
 
@@ -170,8 +171,9 @@ final class LogWriter implements Runnable {
      */
     void shrink(long start) {
         shrinkRequested = true;
-        // The record repeats what the log already states. It wakes the writer, and it becomes the new segment's first
-        // frame, after which the old segments can be freed.
+        // Submit a record that contains no new information, for two reasons. The submission wakes the writer thread.
+        // The record also becomes the first write in the new segment, and the old segments can be freed only after that
+        // write.
         submit(new LogBatch(LogBatch.UNAWAITED).add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, start, "")));
     }
 
@@ -216,8 +218,8 @@ final class LogWriter implements Runnable {
             commit.add(batch);
             queue.poll(); // Dequeue the batch only after commit.add has succeeded, so that a failure cannot lose it.
         }
-        // The group commit can be empty although the queue is not: another thread may still be in the middle of adding
-        // its batch to the queue.
+        // No batch may have been taken although the queue is not empty. Another thread may still be in the middle of
+        // adding its batch to the queue.
         if (commit.isEmpty() || !commit.isQuick(starved)) {
             return false;
         }
@@ -362,9 +364,9 @@ final class LogWriter implements Runnable {
     }
 
     /**
-     * Writes a final frame that marks the log as closed. This frame shows the next recovery that no write was in
-     * progress. Any unreadable data before the frame is then known to be corrupt, and is not mistaken for a write that
-     * a crash interrupted.
+     * Writes a final record that marks the log as closed. At the next startup, the record shows that no write was in
+     * progress when the node stopped. Unreadable data before the record therefore cannot be a write that a crash
+     * interrupted, and is reported as corruption.
      */
     private void seal() {
         try {

@@ -16,23 +16,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The write-ahead log of a node. All Raft groups of the node share one sequence of segment files. The log uses group
- * commit: batches that are queued at the same time, by any number of event loops, are written as one unit, called a
- * frame, and are made durable by one fdatasync.
+ * The write-ahead log of a node. All Raft groups of the node share one sequence of segment files.
  *
- * <p>A failed write or sync, or corruption found during a read, permanently <em>poisons</em> the log. All queued and
- * later batches then fail, because the content of the disk is unknown after a failed sync (Rebello et al., "Can
- * Applications Recover from fsync Failures?", USENIX ATC 2020). They fail with an exception whose message tells the
- * operator what to do. After a failed write or sync, a restart recovers all acknowledged data.
+ * <p>The log uses group commit. All batches of records that are queued at the same time are written together, even if
+ * they come from different event loops. The batches of one write are called a frame, and a single fdatasync makes the
+ * frame durable.
  *
- * <p>Each group has a <em>base</em>, which is the index up to which its entries have been compacted (see
- * {@link LogBatch#addBase}). Once all entries in the oldest segment have been compacted by their groups, the writer
- * frees the segment and later reuses its file. Segment files are freed only in order, so the oldest entry that any
- * group still needs determines the size of the log; see {@link #groupsPinning}.
+ * <p>Three events make the log fail permanently, which the code calls <em>poisoning</em>: a failed write, a failed
+ * sync, and corruption found during a read. All queued and later batches then fail with an exception whose message
+ * tells the operator what to do.
  *
- * <p>Terms, votes, Raft configurations and the records of removed groups must never be lost, so they are synced even
- * with {@link Durability#MEMORY}. In that mode, other records may be lost if the operating system stops while the log
- * is open. After the restart, the affected groups report the possible loss through {@link GroupLog#memoryLost}.
+ * <p>The log cannot continue after a failed sync, because the content of the disk is then unknown (Rebello et al., "Can
+ * Applications Recover from fsync Failures?", USENIX ATC 2020). After a failed write or sync, restarting the node
+ * recovers all acknowledged data.
+ *
+ * <p>Each Raft group compacts its own entries. The index up to which a group has compacted its entries is called the
+ * group's <em>base</em> (see {@link LogBatch#addBase}). Once all entries in the oldest segment file have been
+ * compacted, the writer frees that segment and later reuses the file.
+ *
+ * <p>Segment files are freed strictly from oldest to newest. A single old entry that one group still needs therefore
+ * keeps all later segments too, and so determines the size of the log. See {@link #groupsPinning}.
+ *
+ * <p>Some records must never be lost: terms, votes, Raft configurations, and the records that mark a group as removed.
+ * These records are synced even with {@link Durability#MEMORY}.
+ *
+ * <p>With {@code MEMORY} durability, unsynced records may be lost if the operating system stops while the log is open.
+ * After the restart, the affected groups report the possible loss through {@link GroupLog#memoryLost}.
  *
  * <p>This class is thread-safe. The caller must ensure that only one process has the directory open.
  */
@@ -123,9 +132,9 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Submits a batch for writing and returns immediately. The callers are responsible for limiting the amount of data
-     * in flight. The batches of one thread become durable in the order of their submission. If the log has failed or is
-     * closed, the batch's completion callback receives the failure.
+     * Submits a batch for writing and returns immediately. Batches from the same thread become durable in the order in
+     * which they were submitted. If the log has failed or is closed, the batch's completion callback receives the
+     * failure. The log does not limit the amount of data in flight, so the callers must limit it.
      *
      * @throws IllegalArgumentException if an entry is larger than the options allow; the batch is then not submitted
      */
@@ -152,14 +161,22 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Ensures that the queued batches are written. If the batches are small, the disk has been fast recently, and no
-     * other thread is writing, the calling thread writes them itself. It then also runs their completion callbacks
-     * before this method returns. For an isolated write, this is faster and cheaper than a handoff to another thread.
+     * Ensures that the queued batches are written, on the calling thread if possible. For an isolated write, using the
+     * calling thread is faster and cheaper than a handoff to another thread. The calling thread writes the batches and
+     * runs their completion callbacks before this method returns, if all of these conditions hold:
      *
-     * <p>In all other cases, the writer thread writes the batches and this method returns immediately.
+     * <ul>
+     *   <li>The batches are small.
+     *   <li>The disk has been fast recently.
+     *   <li>No other thread is writing.
+     * </ul>
      *
-     * @param starved whether the caller is starved of CPU time. A starved caller writes more records itself and
-     *     tolerates a slower disk, because it would otherwise spend that time waiting for a CPU.
+     * <p>If the calling thread cannot write the batches itself, the log's writer thread writes them, and this method
+     * returns immediately.
+     *
+     * @param starved whether the calling thread is short of CPU time. If true, the calling thread writes the batches
+     *     itself even with more records or a slower disk than usual. The thread would otherwise spend the same time
+     *     waiting for a CPU.
      * @return whether the calling thread wrote the batches
      */
     public boolean commitHere(boolean starved) {
@@ -208,11 +225,12 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Performs the pending work of a log that runs without threads for a simulation (see
-     * {@link NodeLogOptions#withStepping}). This method writes the queued batches in one group commit, calls their
-     * completion callbacks, and then executes the queued reads, all on the calling thread. Only one thread may use such
-     * a log. If the simulation abandons the log without closing it, the files are left as a killed process would leave
-     * them.
+     * Performs the pending work of a log that has no threads because it runs in a simulation (see
+     * {@link NodeLogOptions#withStepping}). On the calling thread, this method first writes the queued batches in one
+     * group commit. It then calls the completion callbacks of the batches, and finally executes the queued reads.
+     *
+     * <p>Only one thread may use a simulated log. If the simulation abandons the log without closing it, the files are
+     * left as a killed process would leave them.
      *
      * @return false if no batches or reads were queued
      */
@@ -262,9 +280,14 @@ public final class NodeLog implements AutoCloseable {
     }
 
     /**
-     * Returns whether any group may be missing entries that it has acknowledged. This happens if the log was written
-     * with {@link Durability#MEMORY}, was not closed cleanly, and the operating system has restarted since. See
-     * {@link GroupLog#memoryLost}.
+     * Returns whether any group may be missing entries that it has acknowledged; see {@link GroupLog#memoryLost}.
+     * Entries may be missing if all of these conditions hold:
+     *
+     * <ul>
+     *   <li>The log was written with {@link Durability#MEMORY}.
+     *   <li>The log was not closed cleanly.
+     *   <li>The operating system has restarted since the log was written.
+     * </ul>
      */
     public boolean memoryLost() {
         return groups.values().stream().anyMatch(GroupLog::memoryLost);
@@ -280,15 +303,20 @@ public final class NodeLog implements AutoCloseable {
         return files.bytes() + files.spareBytes();
     }
 
-    /** Returns a size that {@link #diskBytes} falls below if the log {@linkplain #shrink shrinks} and stays idle. */
+    /**
+     * Returns an upper bound for {@link #diskBytes} after the log has {@linkplain #shrink shrunk}, assuming that the
+     * log receives no further writes.
+     */
     public long smallestDiskBytes() {
         return 2 * Math.min(options.segmentBytes(), LogFormat.SEGMENT_HEADER_BYTES + options.preallocateBytes());
     }
 
     /**
-     * Starts returning the log's disk space to the file system. The log deletes the files that it keeps for reuse and
-     * continues in a new, small segment. Each older segment is deleted as soon as the groups have compacted their
-     * entries in it; see {@link #delaysShrinking}. This method does not block.
+     * Starts returning the log's disk space to the file system. This method does not block.
+     *
+     * <p>To shrink, the log deletes the files that it keeps for reuse, and continues writing in a new, small segment
+     * file. Each older segment file is deleted as soon as all entries in that file have been compacted; see
+     * {@link #delaysShrinking}.
      */
     public void shrink() {
         writer.shrink(files.start());

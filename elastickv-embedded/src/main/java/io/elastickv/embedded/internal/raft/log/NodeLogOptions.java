@@ -15,15 +15,18 @@ import java.util.function.Supplier;
  * @param directory the directory of the segment files, which is created if necessary; the caller must lock it
  * @param nodeName the node's name, which appears in the names of the log's threads
  * @param durability the condition under which a batch counts as durable
- * @param segmentBytes the size at which a new segment is started; a larger frame gets a segment of its own
- * @param preallocateBytes the number of bytes that are filled with zeros at a time, so that most syncs need not write
- *     file metadata. On ext4 with 8 KiB frames, a write and sync took on average 205 us without preallocation, 127 us
- *     with 1 MiB steps, 101 us with 4 MiB steps, and 103 us with a fully preallocated segment. Steps of 4 MiB therefore
- *     make a background preallocation thread unnecessary.
+ * @param segmentBytes the file size at which a new segment is started. A single write (frame) that exceeds this size
+ *     gets a segment of its own.
+ * @param preallocateBytes the number of bytes that are filled with zeros at a time, ahead of the writes. Preallocating
+ *     lets most syncs avoid writing file metadata. On ext4, an 8 KiB write and its sync took 205 us on average without
+ *     preallocation. They took 127 us with 1 MiB steps, 101 us with 4 MiB steps, and 103 us with a fully preallocated
+ *     segment. Steps of 4 MiB are thus as fast as full preallocation, so no background thread is needed to preallocate
+ *     whole segments.
  * @param maxRecordBytes the maximum payload size of one entry
  * @param files the file system
- * @param salts supplies the salt of each new segment, which is stored in the frame headers. Clients must not be able to
- *     guess a salt. Salts must not repeat, because they distinguish the successive uses of a file.
+ * @param salts supplies the salt of each new segment. The salt is a random number that is stored in the header of every
+ *     write (frame) in the segment. Clients must not be able to guess a salt. Salts must not repeat, because the salt
+ *     distinguishes new data from old data in a reused file.
  * @param maxSpareSegments the number of freed segment files that are kept for reuse; further files are deleted
  * @param stepping whether the log runs without threads and works only in {@link NodeLog#step}, for simulations
  * @param bootId supplies the identifier of the operating system's current boot, or an empty string if it is unknown. A

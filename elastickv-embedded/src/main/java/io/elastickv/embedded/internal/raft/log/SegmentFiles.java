@@ -20,15 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the segment files of a log. A new file receives a segment's name only after its header is durable. The file
- * of a freed segment loses that name before its content is overwritten. A file with a segment's name therefore always
- * contains that whole segment.
+ * Manages the segment files of a log. A file that has a segment's file name always contains that whole segment. Two
+ * rules ensure this:
+ *
+ * <ul>
+ *   <li>A new file is renamed to the segment's name only after the segment's header is durable.
+ *   <li>When a segment is freed, its file is renamed before the content is overwritten.
+ * </ul>
  *
  * <p>The file of a freed segment is kept for reuse, and is then called a <em>spare</em>. A spare's disk blocks are
  * already allocated, so syncing new data in the file needs no metadata update.
  *
- * <p>At startup, only the recovery uses this class. Afterwards, only the thread that holds the {@link WriterRole} uses
- * it. As an exception, any thread may read the volatile fields and call {@link #salt}.
+ * <p>Any thread may read the volatile fields and call {@link #salt}. All other access is restricted to one thread at a
+ * time. At startup, that thread runs the log's recovery. Afterwards, it is the thread with the right to write to the
+ * log (the {@link WriterRole}).
  */
 final class SegmentFiles {
 
@@ -247,8 +252,9 @@ final class SegmentFiles {
                     files.delete(path);
                 }
             }
-            // The renames must be durable before a spare is overwritten. Otherwise a power failure could restore the
-            // old segment name on a file with different content.
+            // The files of freed segments have been renamed for reuse. The renames must be durable before such a file
+            // is overwritten. Otherwise a power failure could restore the old segment name on a file with different
+            // content.
             files.forceDirectory(options.directory());
             fsyncs++;
         } catch (IOException e) {
@@ -283,9 +289,11 @@ final class SegmentFiles {
     }
 
     /**
-     * Creates a small file that can later become the log segment with the number {@code sequence}. Returns false if the
-     * file cannot be written, for example because the disk is full. The caller can then continue in the current
-     * segment. In contrast, a failure of {@link #create} is fatal to the log.
+     * Creates a small file that can later become the log segment with the number {@code sequence}.
+     *
+     * <p>If the file cannot be written, for example because the disk is full, this method returns false, and the caller
+     * can continue in the current segment. Calling this method first is therefore safer than calling only
+     * {@link #create}, whose failure stops the log permanently.
      */
     boolean allocateSpare(long sequence) {
         Path spare = options.directory().resolve(LogFormat.spareName(sequence));

@@ -4,12 +4,14 @@ import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.util.List;
 
 /**
- * Frees the log's oldest segment files once no Raft group needs their entries. Those segments may hold other records
- * that are still needed, such as a group's term and vote. These records are first copied to the end of the log,
- * together with a record that names the oldest remaining segment.
+ * Frees the log's oldest segment files once no Raft group needs the entries in them.
  *
- * <p>Freeing is slow, so it runs only on the log's dedicated writer thread. In contrast, {@link #written} may be called
- * by whichever thread currently has the right to write to the log (the {@link WriterRole}).
+ * <p>An old segment may also hold records that are still needed, such as a group's term and vote. Before the segment is
+ * freed, those records are copied to the end of the log. The same write adds a record that names the oldest remaining
+ * segment.
+ *
+ * <p>Freeing segment files is slow, so only the log's dedicated writer thread frees them. {@link #written} frees
+ * nothing, and may be called by any thread that currently has the right to write to the log (the {@link WriterRole}).
  */
 final class SegmentRelease {
 
@@ -56,9 +58,11 @@ final class SegmentRelease {
     }
 
     /**
-     * Prepares to free the segments that are no longer needed, and returns whether there are any. If so, this method
-     * copies the still needed records of those segments into {@code frame}, the next batch to be written to the log.
-     * The caller must make that batch durable and then call {@link #finish}.
+     * Prepares to free the segment files that are no longer needed, and returns whether any can be freed.
+     *
+     * <p>Some records in the files to be freed are still needed. This method copies those records into {@code frame},
+     * which is the next write to the log. If the result is true, the caller must make {@code frame} durable and then
+     * call {@link #finish}.
      */
     boolean begin(GroupCommit frame) {
         if (!mayFree) {
@@ -93,7 +97,8 @@ final class SegmentRelease {
     void shrink() {
         try {
             files.deleteSpares();
-            // While an earlier attempt is waiting for a group, further segments would only make the log larger.
+            // An earlier attempt to shrink the log may still be waiting for a Raft group to compact its entries.
+            // Starting another segment during that wait would only make the log larger.
             if (!files.isShrinking()) {
                 if (files.allocateSpare(segments.sequence() + 1)) {
                     segments.startNext();

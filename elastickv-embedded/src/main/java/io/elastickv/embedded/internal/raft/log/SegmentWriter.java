@@ -11,9 +11,14 @@ import org.jspecify.annotations.Nullable;
  * Appends frames to the last segment and starts new segments. A frame holds the records that are written to disk
  * together.
  *
- * <p>Recovery relies on the order of writes and syncs. With {@link Durability#FSYNC}, each frame is synced before the
- * next frame is written. With {@link Durability#MEMORY}, only some frames are synced, but each frame records whether
- * all earlier frames were durable. In both modes, a segment is synced before the next segment is started.
+ * <p>Recovery relies on the order in which frames (batches of records) are written and synced:
+ *
+ * <ul>
+ *   <li>With {@link Durability#FSYNC}, each frame is synced before the next frame is written.
+ *   <li>With {@link Durability#MEMORY}, only some frames are synced, but each frame records whether all earlier frames
+ *       were durable.
+ *   <li>In both modes, a segment file is synced before the next segment file is started.
+ * </ul>
  *
  * <p>This class is not thread-safe. An instance must not be used after it has thrown an exception, unless
  * {@link #canRepeat} allows a retry.
@@ -144,8 +149,10 @@ final class SegmentWriter {
 
     /**
      * Returns whether {@link #writeFrame} may be called again with the same batches after an {@link OutOfMemoryError}.
-     * The retry overwrites the partially written frame. A retry is unsafe if the error occurred during a sync or a
-     * segment switch, because the error may have hidden an I/O failure.
+     * The retry overwrites the partially written data.
+     *
+     * <p>A retry is unsafe if the error occurred while syncing or while switching to a new segment file. In those
+     * operations, the {@code OutOfMemoryError} may have hidden an I/O failure.
      */
     boolean canRepeat() {
         return !undecided;
@@ -192,9 +199,9 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // Append a record which states that another segment follows. If the next segment's file is lost,
-                // recovery reads this record and detects the loss. If the file exists, recovery never reads this
-                // record: the next segment's header tells recovery to stop reading the current segment just before the
+                // Append a record which states that another segment follows. The record lets recovery detect that the
+                // next segment's file has been lost. Recovery reads the record only in that case. When the next file
+                // exists, its header gives an end offset for the current segment, and that offset lies just before the
                 // record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));

@@ -4,12 +4,19 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps some of a group's entries to their positions in the log. Each indexed entry is called a <em>point</em> and takes
- * 24 bytes. The exact locations of the entries between two points are kept in the {@link LocationStore}. If those
- * locations are unavailable, a reader scans forward from the preceding point. This class is not thread-safe.
+ * A sparse index from a Raft group's entries to their positions in the node's log. Only some entries are indexed. An
+ * indexed entry is called a <em>point</em> and takes 24 bytes. This class is not thread-safe.
  *
- * <p>A new entry is indexed if any of these limits has been reached since the group's previous indexed entry: the group
- * has written 128 entries, the group has written 64 KiB, or all groups together have written 4 MiB to their shared log.
+ * <p>The exact locations of the entries between two indexed entries are kept in the {@link LocationStore}. If those
+ * locations are unavailable, a reader scans the file forward from the preceding indexed entry.
+ *
+ * <p>A group's new entry is indexed if any of these amounts has been written since the group's previous indexed entry:
+ *
+ * <ul>
+ *   <li>128 entries by this group
+ *   <li>64 KiB by this group
+ *   <li>4 MiB by all groups together, which share the log
+ * </ul>
  *
  * <p>Two kinds of entries are always indexed: the group's first entry in each segment file, and any entry that replaces
  * another entry. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and
@@ -31,14 +38,20 @@ final class SparseIndex {
     private long[] indexes = new long[4];
     private long[] positions = new long[4];
 
-    /** For each point, the handle of its entries' locations in {@link #store}. */
+    /**
+     * For each indexed entry (point), the handle under which {@link #store} keeps the locations of the entries from
+     * that point up to the next point.
+     */
     private long[] handles = new long[4];
 
     private int size;
     private long bytesSincePoint;
     private final LocationStore store;
 
-    /** The locations of the last point's entries. Empty if those locations are already in {@link #store}. */
+    /**
+     * The locations of the entries from the last indexed entry (point) onward. Empty if those locations are already in
+     * {@link #store}.
+     */
     private final EntryLocations.Builder newest = new EntryLocations.Builder();
 
     SparseIndex(LocationStore store) {
@@ -92,7 +105,10 @@ final class SparseIndex {
         bytesSincePoint += bytes;
     }
 
-    /** Keeps the points from {@code from} onward. An {@link OutOfMemoryError} leaves the index unchanged. */
+    /**
+     * Resizes the arrays, and keeps only the indexed entries from array position {@code from} onward. An
+     * {@link OutOfMemoryError} leaves the index unchanged.
+     */
     private void resize(int from, int capacity) {
         long[] newIndexes = Arrays.copyOfRange(indexes, from, from + capacity);
         long[] newPositions = Arrays.copyOfRange(positions, from, from + capacity);
@@ -152,12 +168,16 @@ final class SparseIndex {
     /**
      * A copy of a range of the index.
      *
-     * @param newest the locations of the last point's entries, or null if they are in the {@link LocationStore}
+     * @param newest the locations of the entries from the last indexed entry (point) onward, or null if those locations
+     *     are in the {@link LocationStore}
      */
     @SuppressWarnings("ArrayRecordComponent")
     record Points(long[] indexes, long[] positions, long[] handles, byte @Nullable [] newest) {
 
-        /** Returns the locations of a point's entries, or null if they are not available. May read a file. */
+        /**
+         * Returns the locations of the entries from the given indexed entry (point) up to the next indexed entry.
+         * Returns null if the locations are not available. This method may read a file.
+         */
         @Nullable
         EntryLocations locations(int point, LocationStore store) {
             byte[] encoded = point == handles.length - 1 && newest != null ? newest : store.get(handles[point]);
