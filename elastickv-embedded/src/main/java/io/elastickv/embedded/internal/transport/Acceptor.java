@@ -18,19 +18,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server socket of a node, which runs each handshake on a separate thread. JGroups' acceptor thread normally reads
- * the peer's identity from each connection before it accepts the next connection. A client that connects and sends
- * nothing, such as a port scanner or a load balancer's health check, would then block all other connections for a
- * second. With this class, JGroups' acceptor thread only accepts connections.
+ * The server socket of a node. This class runs the handshake of each incoming connection on a separate thread, so that
+ * JGroups' acceptor thread only accepts connections.
  *
- * <p>A real peer identifies itself immediately. If too many connections have not done so, the oldest of them is closed.
+ * <p>Standard JGroups reads the peer's identity from each connection before it accepts the next connection. A client
+ * that connects and sends nothing would then block all other incoming connections for a second. Port scanners and the
+ * health checks of load balancers are such clients.
+ *
+ * <p>A real peer identifies itself immediately after connecting. If too many connections are still unidentified, the
+ * oldest unidentified connection is closed.
  */
 final class Acceptor extends ServerSocket {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * The maximum number of unfinished handshakes. Real peers do not reach this limit: each handshake takes only a few
-     * milliseconds, and not that many peers connect within a few milliseconds.
+     * The maximum number of handshakes that may be in progress at once. Real peers do not reach this limit. A handshake
+     * takes only a few milliseconds, and far fewer peers than this connect within so short a time.
      */
     private static final int MAX_UNIDENTIFIED = 64;
 

@@ -4,10 +4,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles the large messages (items) that one peer sends in chunks. A peer sends large items one after another, so
- * one buffer is enough. The buffer grows with the bytes that have arrived, not with the size that the first chunk
- * announces. The methods are synchronized because two connections to the same peer, each with a reader thread, may
- * briefly coexist.
+ * Reassembles the large messages (items) that one peer sends in chunks. A peer sends its large messages one after
+ * another, so one buffer is enough. The buffer grows only as bytes arrive, whatever total size the first chunk
+ * announces.
+ *
+ * <p>The methods are synchronized because two connections to the same peer may briefly coexist, and each connection has
+ * its own reader thread.
  */
 final class Assembly {
     private final int maxItemBytes;

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param incarnation a number that increases with every start of the node with this name
  * @param timeouts the intervals and timeouts of the network
  * @param maxOutboxBytesPerPeer the number of bytes that may be queued for one peer before further messages are dropped.
- *     The limit applies separately to small and large messages, and a single large message is always accepted.
+ *     Small messages and large messages have separate queues, and the limit applies to each queue. If no other large
+ *     message is queued, a large message is accepted whatever its size.
  * @param maxMessageBytes the maximum size of a payload that is sent or received
  * @param linkFilter lets tests drop traffic between nodes
  */
@@ -82,7 +83,8 @@ public record ChannelConfig(
      * @param unreachableAfterMillis how long a peer may be silent before it counts as unreachable
      * @param connectTimeoutMillis the timeout of one connection attempt
      * @param reconnectDelayMillis how long nothing is sent to a peer after a failed connection attempt
-     * @param joinTimeoutMillis how long JGroups waits for a coordinator before it creates a view of its own
+     * @param joinTimeoutMillis how long a starting node waits for a JGroups coordinator. After this time, the node
+     *     creates its own JGroups view (member list).
      * @param verifySuspectMillis how long JGroups waits for a suspected member before it excludes that member from the
      *     view
      * @param mergeMinMillis the minimum interval at which JGroups searches for other views to merge with

@@ -6,8 +6,9 @@ import java.util.Set;
 /**
  * Receives the network events and the group messages of a node.
  *
- * <p>The methods are called on transport threads and event loops. They must return quickly and must not block, because
- * they delay all other traffic from the same peer. An exception is counted and logged, and does not stop the transport.
+ * <p>The listener's methods are called on transport threads and event loops. Each method must return quickly and must
+ * not block, because all other traffic from the same peer waits during the call. If a method throws, the exception is
+ * counted and logged, and the transport continues.
  */
 public interface ChannelListener {
     /**
@@ -31,9 +32,9 @@ public interface ChannelListener {
     void viewChanged(Set<String> joined, Set<String> left, Set<String> members);
 
     /**
-     * Called when the failure detector finds that a peer has become reachable or unreachable. For each peer, the values
-     * alternate and start with {@code true}. A peer that has restarted is reported as {@code false} and then as
-     * {@code true}. All calls come from the same thread.
+     * Called when the failure detector finds that a peer has become reachable or unreachable. For each peer,
+     * {@code reachable} is {@code true} in the first call and then alternates. A peer that has restarted is reported
+     * first as unreachable and then as reachable. All calls come from the same thread.
      */
     void peerReachable(String peer, boolean reachable);
 
@@ -43,6 +44,9 @@ public interface ChannelListener {
      */
     default void foreignNodeSeen(PeerAddress address) {}
 
-    /** Called for each frame from another process that takes part in the cluster under this node's name. */
+    /**
+     * Called when another process in the cluster uses the same node name as this node. The method is called for each
+     * frame (batch of messages) from that process.
+     */
     default void duplicateNodeSeen(PeerAddress address) {}
 }

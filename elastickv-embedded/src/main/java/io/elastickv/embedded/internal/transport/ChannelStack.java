@@ -33,10 +33,12 @@ import org.jgroups.util.Responses;
 import org.jgroups.util.Util;
 
 /**
- * Builds the JGroups protocol stack of a node. The stack uses only the node's address and a single port, and no
- * multicast. The stack omits JGroups' socket-based failure detector FD_SOCK2, which would need a second port. That
- * detector is unnecessary, because the ordinary TCP connections ({@link NodeTcp}) already show when a peer's process
- * has died (docs/adr/0010).
+ * Builds the JGroups protocol stack of a node. The stack uses only the node's address and a single port, and uses no
+ * multicast.
+ *
+ * <p>The stack omits FD_SOCK2, the socket-based failure detector of JGroups, which would need a second port. FD_SOCK2
+ * is unnecessary because the ordinary TCP connections ({@link NodeTcp}) already show when a peer's process has died
+ * (docs/adr/0010).
  */
 final class ChannelStack {
     /** The key of the node name in a JGroups address. Nodes of all releases exchange this key. */
@@ -63,9 +65,9 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // The configured port may be 0, which makes JGroups' discovery protocol TCPPING log a warning. The warning is
-        // irrelevant here: it matters only if TCPPING derives other members' ports from this node's port. To avoid the
-        // warning, use a placeholder port now and set the configured port after the channel is created.
+        // Use a placeholder port now, and set the configured port after the channel is created. The configured port may
+        // be 0, which would make JGroups' discovery protocol TCPPING log a warning. The warning matters only if TCPPING
+        // derives other members' ports from this node's port, which does not happen here.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -78,8 +80,8 @@ final class ChannelStack {
         tcp.tcpNodelay(true);
         tcp.acceptWith(threads);
         tcp.enableSuspectEvents(true).logDetails(false);
-        // Only a peer's sender thread writes to its connection, so no lock is needed. With its send lock enabled,
-        // JGroups would also swallow the errors of flush().
+        // Disable JGroups' send lock. No lock is needed, because only one thread writes to each peer's connection. With
+        // the lock enabled, JGroups would also swallow the errors from flush().
         tcp.useLockToSend(false).logAcceptError(false);
         tcp.getThreadPool().setMinThreads(0).setMaxThreads(64).setKeepAliveTime(10_000);
         // A restarted node has a new JGroups logical address (a UUID) but the same host and port. Remove old logical
@@ -106,11 +108,13 @@ final class ChannelStack {
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
                 .setJoinTimeout(timeouts.joinTimeoutMillis())
-                // Wait only briefly for the JGroups coordinator to confirm that this node has left. The peers already
-                // know, because this node sends them a GOODBYE message before it leaves.
+                // Wait only briefly for the JGroups coordinator to confirm that this node has left. The confirmation is
+                // not important, because this node has already told all peers with a GOODBYE message that it is
+                // leaving.
                 .setLeaveTimeout(100)
-                // If a node finds no coordinator but only other nodes that are joining too, JGroups retries the join
-                // immediately. Allow enough attempts for those nodes to finish their own search for a coordinator.
+                // Allow enough join attempts for nodes that start at the same time. When a node finds only other
+                // joining nodes and no coordinator, JGroups retries the join immediately. The retries must last until
+                // the other nodes have finished their own search for a coordinator.
                 .setMaxJoinAttempts(6)
                 .setViewAckCollectionTimeout(1_000)
                 .printLocalAddress(false)
@@ -137,10 +141,12 @@ final class ChannelStack {
     }
 
     /**
-     * A JGroups channel that is configured only by {@link ChannelStack#create}. The standard JChannel overrides the
-     * settings of its protocols with system properties and environment variables such as {@code jgroups.bind_addr},
-     * {@code jgroups.external_addr} and {@code jgroups.tcpping.initial_hosts}. In an application server, those
-     * properties are meant for other software in the JVM that also uses JGroups.
+     * A JGroups channel that takes its settings only from {@link ChannelStack#create}, and ignores system properties
+     * and environment variables.
+     *
+     * <p>The standard JChannel lets properties such as {@code jgroups.bind_addr}, {@code jgroups.external_addr} and
+     * {@code jgroups.tcpping.initial_hosts} override its settings. In an application server, those properties are meant
+     * for other software in the same JVM that also uses JGroups.
      */
     private static final class OwnChannel extends JChannel {
         OwnChannel(Protocol... protocols) throws Exception {
@@ -156,15 +162,21 @@ final class ChannelStack {
 
     /**
      * A variant of TCPPING, the JGroups protocol that searches for members by contacting a list of addresses (the
-     * seeds). This variant accepts more seeds at run time, allows an ephemeral port, and ends the initial search as
-     * soon as no more replies can be expected. The standard TCPPING waits for the whole timeout unless it finds a
-     * JGroups coordinator, which would delay the first start of every cluster.
+     * seeds). The variant differs in three ways:
+     *
+     * <ul>
+     *   <li>Seeds can be added at run time.
+     *   <li>The node may use an ephemeral port.
+     *   <li>The initial search ends as soon as no more replies can be expected. When there is no JGroups coordinator
+     *       yet, the standard TCPPING waits for the whole timeout, which would delay the first start of every cluster.
+     * </ul>
      */
     static final class Seeds extends TCPPING {
         private static final long CHECK_MILLIS = 5;
         /**
-         * How many more times the search for members polls for replies after every seed has replied or is known to be
-         * down. The short extra wait is for a member that has just contacted this node and may be about to reply.
+         * The number of extra checks for replies at the end of the search for members. The extra checks begin once
+         * every seed address has either replied or is known to be down. They give a member that has only just contacted
+         * this node a short time to reply.
          */
         private static final int EXTRA_CHECKS = 4;
 
@@ -178,8 +190,9 @@ final class ChannelStack {
             initial_hosts_str = "";
             initial_hosts_set_programmatically = true;
             num_discovery_runs = 1;
-            // Answer a search for members with all members that this node knows. A joining node then learns of the
-            // JGroups coordinator from any member, and does not first create a JGroups view of its own.
+            // When a joining node searches for members, reply with all members that this node knows. The joining node
+            // can then learn of the JGroups coordinator from any member. Without knowing the coordinator, the joining
+            // node would first create its own JGroups view (member list).
             return_entire_cache = true;
         }
 
@@ -219,9 +232,9 @@ final class ChannelStack {
         }
 
         /**
-         * Handles a reply to the search for members. If the sender is not the JGroups coordinator but names the
-         * coordinator, this method sends this node's address to the coordinator. The coordinator needs the address to
-         * answer the join request that this node sends next.
+         * Handles a reply to this node's search for members. If an ordinary member has replied and named the JGroups
+         * coordinator, this method sends this node's address to the coordinator. This node will next send a join
+         * request, and the coordinator needs the address to answer that request.
          */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {

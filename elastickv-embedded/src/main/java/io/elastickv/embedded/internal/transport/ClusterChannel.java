@@ -16,18 +16,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network endpoint of one node. It carries Raft group messages and RPCs between nodes, packed into frames. It uses
- * two kinds of connection to a peer. Small messages use the <em>fast connection</em>, which an event loop reads and
- * writes directly (see {@link Wire}). Large messages use the <em>bulk connection</em>, which JGroups manages. While the
- * fast connection is not established, the bulk connection carries the small messages too.
+ * The network endpoint of one node. The channel carries Raft messages and RPCs between nodes, packed into batches
+ * called frames.
  *
- * <p>JGroups provides the TCP transport and a view of the connected processes. The view does not define the cluster's
- * membership, which the catalog stores. A peer is reachable as soon as a connection to its process works, because two
- * nodes can exchange messages without being in the same view.
+ * <p>The channel uses two connections to each peer. Small messages use the <em>fast connection</em>, which an event
+ * loop reads and writes directly (see {@link Wire}). Large messages use the <em>bulk connection</em>, which JGroups
+ * manages. While there is no fast connection, the bulk connection carries the small messages too.
  *
- * <p>Frames bypass JGroups' protocol stack. Raft tolerates lost messages, so it needs no second layer of sequence
- * numbers and retransmission. The small messages that are queued for a peer are sent together in one frame, whichever
- * group they belong to (docs/adr/0010).
+ * <p>JGroups provides the TCP transport and a view, which is a list of the connected processes. The view does not
+ * define the cluster's membership. The membership is stored in the catalog, the cluster's replicated metadata.
+ *
+ * <p>Two nodes can exchange messages without being in the same JGroups view. A peer therefore counts as reachable as
+ * soon as a connection to its process works.
+ *
+ * <p>The channel's own messages bypass JGroups' protocol stack. Raft tolerates lost messages and so does not need
+ * JGroups' sequence numbers and retransmission. The small messages that are queued for one peer are sent together in
+ * one frame, even if they belong to different Raft groups (docs/adr/0010).
  *
  * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
@@ -158,9 +162,10 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Sets the cluster id, after which frames from other clusters are dropped. A node that is still forming a cluster
-     * uses an id of all zeros. If the sender or the receiver of a frame has the all-zero id, their cluster ids are not
-     * compared.
+     * Sets the cluster id. After this call, messages from nodes of other clusters are dropped.
+     *
+     * <p>A node that is still forming a cluster uses an id of all zeros. If either the sender or the receiver has the
+     * all-zero id, the message is accepted without comparing the ids.
      */
     public void setClusterId(byte[] id) {
         if (id.length != Frames.CLUSTER_ID_BYTES) {
@@ -172,9 +177,11 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Queues a message in the outbox of a peer. The message is sent on this thread's next {@link #flush} at the latest.
-     * If the peer is unknown or not connected, or its outbox is full, the message is dropped and counted. The message
-     * must be immutable, because a large message is encoded only when it is sent.
+     * Queues a Raft group's message for a peer. The message is sent on this thread's next {@link #flush} at the latest.
+     * The message must be immutable, because a large message is encoded only when it is sent.
+     *
+     * <p>The message is dropped, and counted as dropped, in three cases: the peer is unknown, the peer is not
+     * connected, or the peer's send queue is full.
      *
      * @throws IllegalArgumentException if the message exceeds the channel's size limit
      */
@@ -183,8 +190,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Like {@link #sendGroup}, but puts even a small message into the peer's queue of large messages, so that it does
-     * not overtake the messages in that queue.
+     * Queues a message like {@link #sendGroup}, but always uses the peer's queue for large messages, even for a small
+     * message. The message therefore cannot overtake the large messages that were queued before it.
      *
      * @return false if the message was dropped
      */
@@ -217,9 +224,11 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Makes the RPC requests and replies of the calling thread wait for its next {@link #flush}, so that they are sent
-     * together. Intended for event loops, which flush at the end of each iteration. The threads that this channel runs
-     * itself flush after each received frame.
+     * Turns on batching for the calling thread. The thread's RPC requests and replies then wait until the thread calls
+     * {@link #flush}, and are sent together.
+     *
+     * <p>Batching is intended for event loops, which flush at the end of each iteration. The channel's own threads
+     * flush after they have handled each received frame (batch of messages).
      */
     public void batchSendsOfThisThread() {
         sends.batch();
@@ -282,8 +291,8 @@ public final class ClusterChannel implements AutoCloseable {
     }
 
     /**
-     * Sets the address of a node, for example from the catalog. The channel connects to the node and pings it as soon
-     * as its host name is resolved.
+     * Sets the address of a node, for example an address from the cluster's metadata. As soon as the host name is
+     * resolved, the channel connects to the node and pings the node.
      */
     public void learnPeer(String name, PeerAddress address) {
 

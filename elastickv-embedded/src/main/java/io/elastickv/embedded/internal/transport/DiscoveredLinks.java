@@ -22,9 +22,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls the configured node discovery on a dedicated thread, and maintains links to the discovered nodes.
  *
- * <p>Each link uses the address that the node announces in its handshake, and not the discovered address. The
- * discovered address may be a second address of the node or belong to a load balancer. Using it could create a second
- * connection between the same pair of nodes, and the two connections would keep replacing each other.
+ * <p>After discovering a node, this class connects to the address that the node announces in its handshake, and not to
+ * the discovered address. The discovered address may be a second address of the node, or the address of a load
+ * balancer. Using the discovered address could create a second connection between the same two nodes, and the two
+ * connections would keep replacing each other.
  */
 final class DiscoveredLinks {
     private static final Logger log = LoggerFactory.getLogger(DiscoveredLinks.class);
@@ -147,8 +148,9 @@ final class DiscoveredLinks {
     }
 
     /**
-     * Keeps only the addresses of this node's own IP version, if there are any. A name with both A and AAAA records
-     * lists each node twice, and a node may listen on only one of the two addresses.
+     * Keeps only the addresses that have the same IP version as this node's address. If no address has that version,
+     * all addresses are kept. A host name with both A and AAAA records lists each node twice, and a node may listen on
+     * only one of its two addresses.
      */
     private List<InetAddress> preferOwnFamily(List<InetAddress> all) {
         Class<?> family = ((IpAddress) context.tcp().localPhysicalAddress())

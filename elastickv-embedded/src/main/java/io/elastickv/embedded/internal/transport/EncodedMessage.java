@@ -5,9 +5,11 @@ import java.nio.ByteBuffer;
 /**
  * A message that knows its encoded size and writes itself directly into a frame.
  *
- * <p>{@link #size} and {@link #writeTo} are normally called on the caller's thread, before the send method returns. The
- * message may therefore refer to the caller's state and may be reused afterwards. The exception is a large message for
- * a Raft group. A background thread writes such a message later, so its contents must never change.
+ * <p>A large message for a Raft group must never change, because a background thread writes the message after the send
+ * method has returned.
+ *
+ * <p>For all other messages, {@link #size} and {@link #writeTo} are called on the caller's thread, before the send
+ * method returns. Those messages may therefore refer to the caller's mutable state, and may be reused afterwards.
  *
  * <p>{@link #writeTo} must only copy bytes, because it may run under the lock of the queue of outgoing messages.
  */

@@ -9,9 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes received frames, which are batches of messages (items). The receiver identifies the sender of each frame,
- * checks that the frame is addressed to this process and not to an earlier run of this node, and dispatches the items
- * to their handlers.
+ * Processes received frames. A frame is a batch of messages, which are called items. For each frame, this class
+ * performs three steps:
+ *
+ * <ul>
+ *   <li>Identify the sender.
+ *   <li>Check that the frame is addressed to this process, and not to the process that ran this node before a restart.
+ *   <li>Pass each message to its handler.
+ * </ul>
  *
  * <p>The methods run on the connections' reader threads and on the event loops. Exceptions from handlers do not
  * propagate to those threads.
@@ -202,8 +207,8 @@ final class FrameReceiver implements NodeTcp.Listener {
             monitor.wake();
         }
         if (received.destination() != 0 && received.destination() != ownToken) {
-            // The frame is addressed to an earlier process at this address. Reply, so that the sender learns that this
-            // process has replaced it.
+            // The frame is addressed to a process that used this address earlier. Reply anyway, so that the sender
+            // learns that a new process now has the address.
             context.stats().framesStale.increment();
             link.outbox.addStamp(Frames.PONG, -1);
             link.signal();

@@ -22,13 +22,16 @@ import org.jspecify.annotations.Nullable;
  * the JGroups version, such as 0x2947 for 5.5.7. The magic number 0xE1A5 would stand for major version 28, so the two
  * cannot be confused.
  *
- * <p>The incarnation is a number that increases with every start of a node. A response carries the caller's
- * incarnation, so a response to a request from before a restart never completes a current request.
+ * <p>Each node has an incarnation, a number that increases with every start of the node. An RPC response repeats the
+ * incarnation of the node that sent the request. After a restart, the node therefore cannot mistake a response to an
+ * old request for the response to a new request.
  *
- * <p>The destination field identifies the process that the sender expects at the other end. It holds that process's
- * {@link #token}, a hash that identifies one run of a node, or 0 if the sender does not know the token. The receiver
- * drops frames that are addressed to another process. This check is needed because a different process may answer at
- * the same host and port: after a restart, when another node takes the port, or behind a load balancer.
+ * <p>The destination field of a frame identifies the process for which the frame is meant. The field holds that
+ * process's {@link #token}, a hash that identifies one run of a node. If the sender does not know the token, the field
+ * is 0. The receiver drops frames that are meant for another process.
+ *
+ * <p>Host and port alone do not identify the receiving process. A different process may answer at the same address
+ * after a restart, when another node takes over the port, or behind a load balancer.
  */
 final class Frames {
     static final short MAGIC = (short) 0xE1A5;
@@ -199,8 +202,9 @@ final class Frames {
     }
 
     /**
-     * Passes the items between the buffer's position and its limit to {@code sink}. Stops at the first malformed item;
-     * the items before it have been passed on.
+     * Passes each message (item) between the buffer's position and its limit to {@code sink}. If a message is
+     * malformed, reading stops there. The messages before the malformed message have already been passed to
+     * {@code sink}.
      *
      * @return false if a malformed item was found
      */

@@ -6,9 +6,11 @@ import org.jgroups.logging.LogFactory;
 import org.jgroups.logging.Slf4jLogImpl;
 
 /**
- * Sends the log of this library's copy of JGroups to SLF4J, and lowers INFO and WARN messages to DEBUG. The conditions
- * that JGroups warns about resolve themselves. Its message "no members discovered: creating cluster as coordinator"
- * sounds like a split brain, but concerns only the JGroups view, which does not determine the cluster's membership.
+ * Forwards the log output of the bundled JGroups library to SLF4J, and lowers INFO and WARN messages to DEBUG.
+ *
+ * <p>JGroups' warnings are lowered because they describe conditions that resolve themselves. For example, "no members
+ * discovered: creating cluster as coordinator" sounds like a split brain. That message concerns only JGroups' own
+ * member list, which does not determine the membership of the Elastickv cluster.
  */
 final class JGroupsLog extends Slf4jLogImpl {
 

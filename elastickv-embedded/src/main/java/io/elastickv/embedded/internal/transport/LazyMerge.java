@@ -10,21 +10,28 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
 
 /**
- * A variant of JGroups' MERGE3 protocol, which reunites the separate membership views that exist after a network
- * partition. To find other views, every node periodically sends its membership information to every other node. Doing
- * so every second would be most of the work of an idle node in a large cluster. This variant therefore skips most of
- * these searches unless there is evidence that another view exists.
+ * A variant of JGroups' MERGE3 protocol that searches less often for other membership views. MERGE3 reunites the
+ * separate views that exist after a network partition.
+ *
+ * <p>In each search for other views, every node sends its membership information to every other node. One search per
+ * second would be most of the work of an idle node in a large cluster. This variant therefore skips most searches,
+ * unless there is evidence that another view exists.
  */
 final class LazyMerge extends MERGE3 {
 
     /**
-     * After each sign that some nodes have a different JGroups membership view, this many of the periodic searches for
-     * other views run without being skipped. One search may not be enough, because the node that coordinates the merge
-     * of the views must hear from all of them between two of its periodic checks.
+     * The number of consecutive searches for other JGroups views (member lists) that run after a sign that another view
+     * exists. At other times, most of these periodic searches are skipped.
+     *
+     * <p>A single search may not be enough to merge the views. The node that coordinates the merge checks periodically,
+     * and must hear from all the nodes concerned between two consecutive checks.
      */
     private static final int SEARCHES = 3;
 
-    /** Without a sign of another view, only one in this many scheduled searches runs. */
+    /**
+     * While there is no sign that other nodes have a different JGroups view (member list), only one in {@code ONE_IN}
+     * scheduled searches for other views runs.
+     */
     private static final int ONE_IN = 60;
 
     private final BooleanSupplier viewIsComplete;

@@ -19,21 +19,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of the communication with one peer: its outbox, its sender thread, the RPCs that await its replies, and its
- * identity.
+ * The state of the communication with one peer. A link holds the peer's identity, the queue of outgoing messages
+ * (outbox), a sender thread, and the RPCs that are waiting for the peer's reply.
  *
  * <p>There are up to two connections to the peer. The <em>fast connection</em> ({@link Wire}) belongs to an event loop,
  * which sends small messages over it in batches called frames. The <em>bulk connection</em> belongs to the JGroups
  * library and carries everything else. While there is no fast connection, the bulk connection carries the small
  * messages too.
  *
- * <p>Only the link's sender thread writes to the bulk connection, so a slow peer cannot block any other thread. The
- * sender thread sleeps while there is nothing to send, and {@link #signal} wakes it at most once per sleep.
+ * <p>Only the link's sender thread writes to the bulk connection (the connection for large messages), so a slow peer
+ * cannot block any other thread. The sender thread sleeps while there is nothing to send. {@link #signal} wakes the
+ * thread, at most once each time the thread sleeps.
  *
- * <p>Only one thread at a time sends the batches of small messages (frames), so after a failure that thread knows which
- * frames were not sent. While a fast connection to the peer is open, the event loop that owns the connection sends the
- * frames. At all other times, this link's sender thread sends them. When a fast connection opens, the sender thread
- * finishes its current frame before the event loop takes over.
+ * <p>Small messages are sent in batches called frames, and only one thread at a time sends a peer's frames. After a
+ * failure, that thread therefore knows exactly which frames were not sent.
+ *
+ * <p>While a fast connection ({@link Wire}) to the peer is open, the event loop that owns the connection sends the
+ * small messages. At all other times, this link's sender thread sends them. When a fast connection opens, the sender
+ * thread finishes its current write before the event loop takes over.
  */
 final class Link {
     private static final Logger log = LoggerFactory.getLogger(Link.class);
@@ -58,8 +61,8 @@ final class Link {
     private static final long ERROR_PAUSE_NANOS = 100_000_000L;
 
     /**
-     * The interval at which the sender thread checks whether the event loop has closed its connection to the peer. The
-     * interval is short because the event loop does so within one iteration.
+     * How often the sender thread checks whether the event loop has finished closing its connection to the peer. The
+     * interval is short because the event loop closes the connection within one iteration.
      */
     private static final long CLOSING_NANOS = 100_000L;
 
@@ -108,8 +111,8 @@ final class Link {
     final WireAttempts wireAttempts = new WireAttempts();
 
     /**
-     * Whether the sender thread is connecting or writing to the peer, which may block. If the peer becomes unreachable
-     * while this is true, the connection is closed to release the thread.
+     * Whether the sender thread is connecting or writing to the peer. Both operations may block. If the peer becomes
+     * unreachable while this field is true, the connection is closed to unblock the sender thread.
      */
     private volatile boolean sending;
 
@@ -120,15 +123,15 @@ final class Link {
     volatile boolean storageless;
 
     /**
-     * Whether this peer uses a node name that another live process already has. If so, this node still answers the
-     * peer's requests, so that the peer can learn of the conflict. However, this node does not treat the peer as the
-     * owner of the name, and does not send it the messages that are addressed to that name.
+     * Whether this peer uses a node name that another running process already has. Messages addressed to that name go
+     * to the other process, and not to this peer. This node still answers the peer's requests, so that the peer can
+     * learn of the name conflict.
      */
     volatile boolean duplicateName;
 
     /**
-     * The hash that identifies the peer's current process and is written into outgoing frames as their destination, or
-     * 0 until a frame has arrived from the peer.
+     * The hash that identifies the peer's current process, or 0 until the first frame (batch of messages) has arrived
+     * from the peer. Outgoing frames carry this hash as their destination.
      */
     volatile long token;
 
@@ -143,8 +146,8 @@ final class Link {
     volatile boolean seed;
 
     /**
-     * Whether a higher layer supplied this link's address as the address of a named node, for example from the
-     * cluster's metadata. If so, the peer is pinged even if JGroups does not list it as a member.
+     * Whether a higher layer has supplied this link's address as the address of a named node, for example from the
+     * cluster's metadata. If true, the peer is pinged even if JGroups does not list the peer as a member.
      */
     volatile boolean learned;
 
@@ -227,8 +230,8 @@ final class Link {
     }
 
     /**
-     * Returns whether the peer has identified itself and has not announced its shutdown. Until the peer has identified
-     * itself, a different node may be at its address.
+     * Returns whether the peer has identified itself and has not announced its shutdown since. Before the peer
+     * identifies itself, the node at this link's address may not be the expected node.
      */
     boolean isIdentified() {
         return self || (token != 0 && token != leftToken);
@@ -300,7 +303,10 @@ final class Link {
         return true;
     }
 
-    /** Called when a fast connection has closed and its event loop sends nothing more over it. */
+    /**
+     * Called after a fast connection (the connection for small messages) has closed. At this point, the event loop that
+     * owned the connection has stopped sending over it.
+     */
     void wireClosed(Wire closed) {
         if (wire.compareAndSet(closed, null)) {
             failSent();
@@ -331,9 +337,11 @@ final class Link {
     }
 
     /**
-     * Makes the sender thread responsible for sending small messages again. Closes the event loop's connection to the
-     * peer, if there is one, and waits until the event loop has stopped sending. Only then does the sender thread know
-     * which frames were not sent. Returns false if the wait timed out.
+     * Makes the sender thread responsible for sending small messages again. Returns false if the handover timed out.
+     *
+     * <p>If an event loop has its own connection to the peer, this method closes that connection and waits until the
+     * event loop has stopped sending. The wait is needed because only afterwards can the sender thread tell which
+     * messages were not sent.
      */
     private boolean takeFramesBack(long timeoutNanos) {
         Wire current = wire.get();
@@ -414,7 +422,8 @@ final class Link {
             return false;
         }
         if (!context.mayReach(this)) {
-            // The link filter simulates packet loss, so the items count as sent.
+            // A test's filter drops these messages to simulate packet loss. As with real packet loss, the messages
+            // count as sent.
             if (frame != null) {
                 sentFrame = frame.number;
                 outbox.recycle(frame);
@@ -611,8 +620,8 @@ final class Link {
     }
 
     /**
-     * Fails all pending RPCs and drops the queued items of an unresponsive peer. The items would be stale by the time
-     * the peer is back.
+     * Gives up on an unresponsive peer by failing all pending RPCs and dropping the queued messages. The messages would
+     * be out of date by the time the peer responds again.
      */
     void abandonPending() {
         failAll();

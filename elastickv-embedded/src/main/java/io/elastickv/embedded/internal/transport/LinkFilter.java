@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.transport;
 /**
  * Decides which messages may cross the network. Tests use a filter to partition a cluster.
  *
- * <p>The sender consults the filter before it sends a message, and the receiver consults it again after the message has
- * arrived. This includes JGroups' own traffic. A rejected message is silently dropped, like a lost packet. The filter
- * is called concurrently on transport threads.
+ * <p>The filter is consulted twice for each message, including JGroups' own messages: by the sender before sending, and
+ * by the receiver after arrival. A rejected message is silently dropped, like a lost packet. Several transport threads
+ * may call the filter concurrently.
  */
 @FunctionalInterface
 public interface LinkFilter {

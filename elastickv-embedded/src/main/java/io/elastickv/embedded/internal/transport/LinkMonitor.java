@@ -12,11 +12,17 @@ import org.slf4j.LoggerFactory;
 /**
  * The failure detector of a node, which also times out RPCs. It runs on one thread.
  *
- * <p>A peer is reachable if a frame has arrived from it within the timeout. A peer is pinged only after its link has
- * been idle for one ping interval, so busy links need no extra traffic. A peer becomes unreachable immediately when its
- * machine refuses connections or when the peer announces its shutdown with a GOODBYE message. Reachability does not
- * depend on JGroups' membership view, because after a network partition heals, the two sides can communicate before
- * JGroups has merged their views.
+ * <p>A peer is reachable if data has arrived from the peer within the timeout. A peer is pinged only after one ping
+ * interval without traffic, so busy connections need no pings. A peer becomes unreachable without waiting for the
+ * timeout in two cases:
+ *
+ * <ul>
+ *   <li>The peer's machine refuses connections.
+ *   <li>The peer announces its shutdown with a GOODBYE message.
+ * </ul>
+ *
+ * <p>Reachability does not depend on JGroups' view (its member list). After a network partition heals, the two sides
+ * can already communicate before JGroups has merged their views.
  */
 final class LinkMonitor {
     private static final Logger log = LoggerFactory.getLogger(LinkMonitor.class);
@@ -25,16 +31,16 @@ final class LinkMonitor {
     private static final long MIN_SLEEP_NANOS = 4_000_000;
 
     /**
-     * If a peer stays silent for this many times the failure detector's timeout, the connection to the peer is
-     * replaced. Waiting for the old connection could take minutes, because TCP retransmits at ever longer intervals.
+     * How long a peer may be silent before the connection to it is replaced, as a multiple of the failure detector's
+     * timeout. The old connection could take minutes to recover, because TCP retransmits at ever longer intervals.
      */
     private static final int RECONNECT_AFTER_TIMEOUTS = 3;
 
     private static final long FORGET_AFTER_NANOS = 60_000_000_000L;
 
     /**
-     * The number of bytes queued for one peer that indicates a saturated network. In one iteration, an event loop
-     * queues fewer bytes than this for a peer.
+     * The number of bytes queued for one peer that indicates a saturated network. The value is more than an event loop
+     * queues for a peer in a single iteration.
      */
     private static final long BACKLOG_BYTES = 256 << 10;
 
@@ -155,8 +161,9 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns whether the network is saturated, which shows as a backlog of outgoing messages. If several peers are
-     * reachable, at least two must have a backlog, because a single backlog may only mean that one peer is slow.
+     * Returns whether the network is saturated, judging by the backlogs of outgoing messages. If several peers are
+     * reachable, at least two peers must have a backlog. A backlog for only one peer may just mean that this peer is
+     * slow.
      */
     private boolean hasBacklog() {
         int reachable = 0;
@@ -247,8 +254,8 @@ final class LinkMonitor {
                     link.abandonPending();
                     if (link.isSending()) {
                         // The sender thread is blocked in a write to the silent peer. Close the connection to end the
-                        // write. Otherwise, JGroups would wait for that write before it accepts a new connection from
-                        // the peer.
+                        // write. As long as the write is blocked, JGroups would not accept a new connection from the
+                        // peer.
                         link.disconnect();
                     }
                 }

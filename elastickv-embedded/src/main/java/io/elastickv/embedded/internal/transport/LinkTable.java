@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  * The links of a node, indexed by address and by node name. A {@link Link} holds the state of the communication with
  * one peer.
  *
- * <p>A link holds the state of the communication with one network address, such as a seed address or the address from
- * which data has arrived. This table can hold several links for the same peer, for example if the peer restarts at
- * another address. A lookup by node name returns the link that has received data from the peer's most recently started
- * process. Lookups are lock-free, and changes synchronize on this object.
+ * <p>Each link belongs to one network address, such as a seed address or an address from which data has arrived. One
+ * peer can therefore have several links, for example after restarting at another address. A lookup by node name returns
+ * the link to the peer's most recently started process from which data has arrived.
+ *
+ * <p>Lookups are lock-free, and changes synchronize on this object.
  */
 final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
@@ -73,10 +74,11 @@ final class LinkTable {
     }
 
     /**
-     * Provisionally records that {@code link} leads to the node called {@code name}, according to JGroups' member list
-     * or the cluster's metadata. Those sources are less reliable than the name that a peer sends along with its own
-     * messages. If the name already belongs to another link whose peer is reachable, this method therefore changes
-     * nothing.
+     * Provisionally records that {@code link} leads to the node called {@code name}. If the name already belongs to
+     * another link whose peer is reachable, this method changes nothing.
+     *
+     * <p>The name given to this method comes from JGroups' member list or from the cluster's metadata. Both sources are
+     * less reliable than the name that a reachable peer sends with its own messages.
      */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
@@ -93,10 +95,14 @@ final class LinkTable {
     }
 
     /**
-     * Returns the {@link Link} that holds the communication state for the node that sent {@code frame}. This is
-     * normally {@code link}. If a node with another name has taken over the address of {@code link}, this method
-     * replaces {@code link} with a new one, so that messages queued for the old node cannot reach the new node. Returns
-     * null if it cannot do so because the channel is closed or another thread has already replaced {@code link}.
+     * Returns the {@link Link} (the communication state) for the node that sent {@code frame}. Normally the result is
+     * {@code link}.
+     *
+     * <p>A node with a different name may have taken over the address of {@code link}. This method then replaces
+     * {@code link} with a new link, so that messages queued for the old node cannot reach the new node.
+     *
+     * <p>The result is null if {@code link} must be replaced but cannot be. That happens when the channel is closed,
+     * and when another thread has already replaced {@code link}.
      */
     @Nullable
     Link ofSender(Link link, Frames.Header header, byte[] frame) {
@@ -144,10 +150,10 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // The incarnation is a number that grows with each start of a node. This frame has a lower incarnation than
-            // the peer's running process, which is reachable, so the frame comes from an earlier process. If the peer
-            // were unreachable, the frame would be accepted: incarnations can be derived from the clock, so the peer
-            // might have restarted after its clock was set back.
+            // The incarnation is a number that grows with each start of a node. This frame's incarnation is lower than
+            // the incarnation of the peer's running process, so the frame comes from before a restart. The frame is
+            // rejected only while the running process is reachable. An unreachable peer may really have restarted with
+            // a lower incarnation, because incarnations can be derived from a clock, and a clock can be set back.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
@@ -156,8 +162,8 @@ final class LinkTable {
         boolean firstTime = link.incarnation == Long.MIN_VALUE;
         setIdentity(link, header, name, frame);
 
-        // If the sender uses the name of another node that is reachable, that other node keeps the name. The sender may
-        // be misconfigured and about to be refused, so it must not displace a running node.
+        // If the sender uses a name that a reachable node already has, the reachable node keeps the name. The sender
+        // may be misconfigured and about to be refused, so the sender must not displace a running node.
         link.duplicateName = !sameProcess && (alive != null || (!link.self && name.equals(context.nodeName())));
         if (link.duplicateName || sameProcess) {
             return sameIncarnation || firstTime ? Sender.KNOWN : Sender.NEW;
@@ -174,7 +180,10 @@ final class LinkTable {
         link.duplicateName = false;
     }
 
-    /** Reassigns a name whose link was removed, if the node is also known at another address. */
+    /**
+     * Finds another link for a node name after the name's link was removed. Another link exists if the node is also
+     * known at a second address.
+     */
     private void findAgain(String name) {
         Link best = null;
         for (Link link : byAddress.values()) {
@@ -196,8 +205,8 @@ final class LinkTable {
     }
 
     /**
-     * Records that, according to the code that uses the transport, the named node is at the address of {@code link}.
-     * This replaces any address that was supplied for the node in this way before.
+     * Records that the named node is at the address of {@code link}, as reported by a higher layer. The address
+     * replaces the address from any earlier call of this method for the same node.
      */
     synchronized void learn(String name, Link link) {
         for (Link other : byAddress.values()) {

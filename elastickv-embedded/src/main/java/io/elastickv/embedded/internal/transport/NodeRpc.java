@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * to the local node takes the same path as any other, but without a socket.
  *
  * <p>Requests and replies travel in the same network frames as the messages of the Raft groups. Normally, a request or
- * reply is sent immediately. If the sending thread has called {@link ClusterChannel#batchSendsOfThisThread()}, it is
- * sent on that thread's next {@link ClusterChannel#flush()}.
+ * reply is sent immediately. A thread that has called {@link ClusterChannel#batchSendsOfThisThread()} sends its
+ * requests and replies only when it next calls {@link ClusterChannel#flush()}.
  */
 public final class NodeRpc implements Rpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);
@@ -104,8 +104,8 @@ public final class NodeRpc implements Rpc {
         channel.monitor().watch(deadline);
         channel.send(link);
         if (channel.isClosed()) {
-            // The channel may have been closed just before this RPC was added, in which case nothing else would fail
-            // the RPC.
+            // The channel may have been closed just before this RPC was added. Closing fails only the RPCs that were
+            // already added, so this RPC must be failed here.
             link.failAll();
         }
     }

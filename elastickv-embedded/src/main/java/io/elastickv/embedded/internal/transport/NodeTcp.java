@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  *       directly; see {@link Wire}.
  *   <li>A received message that starts with {@link Frames#MAGIC} is a frame. The connection's reader thread passes it
  *       directly to the listener, bypassing JGroups' protocol stack.
- *   <li>No JGroups thread writes to a socket. JGroups' messages go through the peer's outbox like frames, so a peer
- *       that has stopped reading blocks only its own sender thread. The standard transport sends a multicast to each
- *       member in turn on the calling thread, so one stopped member delays the heartbeats to all members.
+ *   <li>No JGroups thread writes to a socket. JGroups' messages go through the peer's send queue, like Elastickv's own
+ *       messages. A peer that has stopped reading therefore blocks only the sender thread for that peer. In the
+ *       standard transport, one such peer delays the heartbeats to all members, because the calling thread writes a
+ *       multicast to each member in turn.
  * </ul>
  */
 final class NodeTcp extends TCP {
@@ -49,8 +50,8 @@ final class NodeTcp extends TCP {
     private final Handshakes handshakes;
 
     /**
-     * One lock per peer. If this node and a peer connect to each other at the same time, the lock is held while
-     * deciding which connection to keep. The lock is not held while a connection is being opened.
+     * One lock per peer. This node and a peer may connect to each other at the same time. The lock is held while this
+     * node decides which of the two connections to keep. The lock is not held while a connection is being opened.
      */
     private final Map<Address, Object> locks = new ConcurrentHashMap<>();
 
@@ -244,10 +245,14 @@ final class NodeTcp extends TCP {
     }
 
     /**
-     * Does nothing, so that all connections stay open when the JGroups view changes. The standard method closes the
-     * connections to nodes outside the view, but Elastickv also exchanges frames with such nodes. The standard method
-     * also sends a final message on each connection that it closes. If the peer has stopped reading, that write blocks
-     * the thread that installs the view.
+     * Does nothing, so that all connections stay open when the JGroups view (its member list) changes. The standard
+     * method closes the connections to nodes outside the view, which would cause two problems:
+     *
+     * <ul>
+     *   <li>Elastickv also exchanges messages with nodes outside the view.
+     *   <li>The standard method sends a final message on each connection that it closes. If the peer has stopped
+     *       reading, that write blocks the thread that installs the view.
+     * </ul>
      */
     @Override
     public void retainAll(Collection<Address> members) {}
@@ -265,8 +270,9 @@ final class NodeTcp extends TCP {
     @Override
     public void start() throws Exception {
         super.start();
-        // JGroups' server registers itself as a connection listener. Remove that listener, because it would send a
-        // final message on a connection that the peer has closed, and log the failure as an error.
+        // JGroups' server registers itself as a connection listener. Remove that listener. When a peer closes a
+        // connection, the listener would try to send a final message on the closed connection and log the failure as an
+        // error.
         srv.removeConnectionListener(srv);
         srv.log(quiet(log));
     }

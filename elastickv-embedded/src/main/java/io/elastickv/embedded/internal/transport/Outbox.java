@@ -7,25 +7,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue for one peer. Any thread may add messages (items), and one thread at a time takes them. The lock is
- * never held for longer than it takes to copy bytes.
+ * The send queue for one peer. Any thread may add messages, which are called items. Only one thread at a time removes
+ * messages to send them. The queue's lock is held only as long as copying the bytes takes.
  *
- * <p>A small item is written immediately into the current frame, so the items that several threads and Raft groups add
- * between two sends travel in one frame. A large item is queued whole and sent in chunks. Chunks alternate with frames
- * of small items, so a large item delays small items by at most one chunk.
+ * <p>A small message is copied immediately into the current frame, which is the next batch to be sent. All small
+ * messages that are added between two sends therefore travel in one frame, whichever thread or Raft group they come
+ * from.
+ *
+ * <p>A large message is queued whole and sent in chunks. The chunks alternate with the batches of small messages, so a
+ * large message delays the small messages by at most one chunk.
  *
  * <p>The messages of the JGroups library's own protocols have a queue of their own and are sent unchanged.
  *
- * <p>The queued small items and the queued large items each have their own limit on total bytes, so that heartbeats can
- * be queued while large values are waiting. If no other large item is queued, a large item is accepted whatever its
- * size.
+ * <p>Small messages and large messages have separate limits on the total bytes queued. Heartbeats can therefore still
+ * be queued while large values are waiting. If no other large message is queued, a large message is accepted whatever
+ * its size.
  *
- * <p>A large message of a Raft group is encoded only when it is about to be sent. Until then, it needs no memory beyond
- * the log entries that it refers to.
+ * <p>A large message of a Raft group is encoded only when it is about to be sent. While the message waits in the queue,
+ * it holds only references to log entries, so it needs no extra memory for their contents.
  *
- * <p>Frames are numbered in the order in which they are sent. Each pending RPC records the number of the frame that
- * carries its request ({@link PendingCalls.Call#frame}), so that after a failure the link can tell whether the request
- * may have been sent.
+ * <p>Frames (batches of messages) are numbered in the order in which they are sent. Each pending RPC records the number
+ * of the frame that carries its request ({@link PendingCalls.Call#frame}). After a connection failure, the frame number
+ * shows whether the request may already have been sent.
  */
 final class Outbox {
     private static final int FIRST_FRAME_BYTES = 4 << 10;
@@ -325,9 +328,10 @@ final class Outbox {
     }
 
     /**
-     * Drops all queued items. Any thread may call this method. However, only the sending thread may conclude from the
-     * result that an item was not sent, because another thread cannot know what the sending thread is writing at the
-     * same moment.
+     * Drops all queued messages. Any thread may call this method.
+     *
+     * <p>Only the sending thread may conclude from the result that a message was never sent. Any other caller cannot
+     * know which messages the sending thread is writing to the network at the same moment.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
  * a more tolerant comparison.
  *
  * @param host a host name or an IP address, without brackets
- * @param port 1 to 65535, or 0 for any free port, which is allowed only for a storage-less member's own address
+ * @param port a port from 1 to 65535. A member that stores no data may use 0 in its own address, which stands for any
+ *     free port.
  */
 public record PeerAddress(String host, int port) {
 
@@ -79,9 +80,9 @@ public record PeerAddress(String host, int port) {
     }
 
     /**
-     * Returns whether both addresses are the same, as far as that can be determined without a name lookup. The
-     * comparison ignores the case of host names and the abbreviation of IPv6 addresses, and treats {@code localhost} as
-     * 127.0.0.1.
+     * Returns whether both addresses are the same, as far as that can be determined without a name lookup. Host names
+     * are compared without regard to case. An abbreviated IPv6 address equals its full form, and {@code localhost}
+     * equals 127.0.0.1.
      */
     public boolean isSameAs(PeerAddress other) {
         return canonical().equals(other.canonical());

@@ -62,8 +62,8 @@ final class PeerConnection extends TcpConnection {
     }
 
     /**
-     * Reads the peer's listening address. With TLS, it must be the address that the peer's certificate was verified
-     * for.
+     * Reads the address on which the peer listens. With TLS, the address must equal the address for which the peer's
+     * certificate was verified.
      */
     static IpAddress readAddress(PeerSocket socket, DataInputStream in) throws IOException {
         IpAddress peer = new IpAddress();

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The RPCs to one peer that are waiting for a reply. Thread-safe.
  *
- * <p>The RPCs are stored in an array, at a position that is computed from their id. Ids increase and are never reused.
- * When a new RPC is added, ids whose positions are occupied are skipped. Two RPCs thus never share a position, and a
- * lookup takes one array access.
+ * <p>The RPCs are stored in an array, and an RPC's position is computed from its id. Ids increase and are never reused.
+ * If the position for the next id is occupied, that id is skipped. Two RPCs thus never share a position, and a lookup
+ * takes one array access.
  *
- * <p>The RPCs are not sorted by deadline. Instead, this class tracks a time before which no RPC expires,
- * {@link #earliestDeadlineNanos}, and scans all pending RPCs for expired ones only when that time is reached. If the
- * RPCs have similar timeouts, this costs one scan per timeout period and no timer work per RPC.
+ * <p>The RPCs are not sorted by deadline. Instead, this class keeps a time before which no RPC expires,
+ * {@link #earliestDeadlineNanos}. Only when that time is reached does this class scan all pending RPCs for timeouts. If
+ * the RPCs have similar timeouts, the cost is one scan per timeout period, with no timer work per RPC.
  */
 public final class PendingCalls {
     private Call[] slots = new Call[64];
@@ -25,8 +25,9 @@ public final class PendingCalls {
     /** One pending RPC. */
     public static final class Call {
         /**
-         * The value of {@link #frame} until the request has been put into an outgoing frame. For a large request that
-         * is sent in chunks, the value lasts until the last chunk has been sent.
+         * The value that {@link #frame} has until the request has been put into an outgoing frame (batch of messages).
+         * For a large request that is sent in chunks, {@code frame} keeps this value until the last chunk has been
+         * sent.
          */
         static final long NOT_IN_A_FRAME = Long.MAX_VALUE;
 

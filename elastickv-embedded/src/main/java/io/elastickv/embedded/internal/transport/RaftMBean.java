@@ -14,8 +14,9 @@ import javax.management.ReflectionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only MBean that shows the status of a replica. The attributes have the same names as those of jgroups-raft's
- * {@code RAFT} protocol, so that existing dashboards can read them (ADR 0011). Thread-safe.
+ * A read-only MBean that shows the status of a replica. The attribute names are the same as in the {@code RAFT}
+ * protocol of jgroups-raft, so that existing dashboards for jgroups-raft can read the attributes (ADR 0011). This class
+ * is thread-safe.
  */
 final class RaftMBean implements DynamicMBean {
 

@@ -1,9 +1,10 @@
 package io.elastickv.embedded.internal.transport;
 
 /**
- * Sends requests to other nodes and serves their requests. Each replication engine implements this interface on its own
- * network stack (ADR 0048). A request is sent at most once, and requests may be reordered. A node may send a request to
- * itself. Implementations are thread-safe.
+ * Sends requests to other nodes and serves requests from other nodes. Each replication engine implements this interface
+ * on its own network stack (ADR 0048). Implementations are thread-safe.
+ *
+ * <p>A request is sent at most once, and requests may be reordered. A node may send a request to itself.
  */
 public interface Rpc {
 

@@ -3,9 +3,10 @@ package io.elastickv.embedded.internal.transport;
 import java.nio.ByteBuffer;
 
 /**
- * Receives the outcome of one RPC. Exactly one of this interface's two methods is called, exactly once. The call is
- * made on a transport thread, an event loop or the thread that monitors RPC timeouts. The callback is not invoked from
- * within the method that sends the request, unless the channel is closed. The methods must not block.
+ * Receives the outcome of one RPC. Exactly one of the two methods is called, exactly once. The methods must not block.
+ *
+ * <p>The callback runs on a transport thread, on an event loop, or on the thread that monitors RPC timeouts. Only if
+ * the channel is closed can the callback run inside the method that sends the request.
  */
 public interface RpcCallback {
     /**

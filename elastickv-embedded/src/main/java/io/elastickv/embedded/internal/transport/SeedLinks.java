@@ -20,10 +20,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Resolves the host names of the seeds and of other nodes with known addresses, and connects to those nodes. Names are
- * resolved periodically, because a name may not exist yet or may later point to another machine, for example after a
- * container restarts. After startup, a dedicated thread does the lookups. A lookup may take seconds, during which a
- * shared thread could neither time out RPCs nor process events.
+ * Resolves the host names of the seeds and of other nodes with known addresses, and connects to those nodes. The
+ * lookups are repeated periodically. A host name may not exist yet, or may later point to another machine, for example
+ * after a container restarts.
+ *
+ * <p>After startup, a dedicated thread performs the name lookups, because a lookup may take seconds. A shared thread
+ * that was blocked for so long could neither time out RPCs nor process events.
  */
 final class SeedLinks {
 
@@ -107,8 +109,10 @@ final class SeedLinks {
     }
 
     /**
-     * Returns the IP address if it is already known, without blocking. Otherwise returns null, and starts resolving the
-     * host name in the background and connecting to it like a seed.
+     * Returns the IP address for {@code address} if the IP address is already known. This method never blocks.
+     *
+     * <p>If the IP address is not known yet, the result is null, and the host name is resolved in the background. This
+     * node then connects to the resolved address in the same way as to a seed.
      */
     @Nullable
     IpAddress find(PeerAddress address) {
@@ -193,9 +197,9 @@ final class SeedLinks {
             IpAddress ip = ipOf(address);
             now = new Place(before.node, ip);
             if (ip != null && !ip.equals(before.ip) && places.replace(address, before, now)) {
-                // Log two routine changes at DEBUG and all others at INFO. First, a seed's IP address may change,
-                // because its host name may be a service name that resolves to a different node each time. Second, the
-                // host name of a newly added node may resolve for the first time.
+                // Log the new IP address at INFO, except in two routine cases, which are logged at DEBUG. (1) A seed's
+                // IP address has changed. A seed's host name may be a service name that resolves to a different node
+                // each time. (2) The host name of a newly added node has resolved for the first time.
                 log.atLevel((before.node == null) == (before.ip == null) ? Level.INFO : Level.DEBUG)
                         .log("{}: {} now resolves to {}", context.nodeName(), address, ip);
                 follow(before, ip);
@@ -229,8 +233,9 @@ final class SeedLinks {
     }
 
     /**
-     * Adds an address to the hosts that JGroups contacts to discover members. Without this, JGroups would not merge
-     * this node's member list with that of a node that joined the cluster later.
+     * Adds an address to the hosts that JGroups contacts to discover members. The address is needed for a node that
+     * joined the cluster later. Without the address, JGroups would never merge that node's member list with this node's
+     * member list.
      */
     void addToDiscovery(IpAddress seed) {
         changeDiscovery(seeds -> !seeds.contains(seed) && seeds.add(seed));
@@ -244,7 +249,7 @@ final class SeedLinks {
         TCPPING discovery = main.getProtocolStack().findProtocol(TCPPING.class);
         List<PhysicalAddress> seeds = new ArrayList<>(discovery.getInitialHosts());
         if (change.test(seeds)) {
-            // Replace the list instead of modifying it, because other threads read it.
+            // Other threads read the list, so replace it with a copy instead of modifying it.
             discovery.setInitialHosts2(seeds);
         }
     }

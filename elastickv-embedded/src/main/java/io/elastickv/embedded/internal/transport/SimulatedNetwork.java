@@ -29,7 +29,8 @@ public final class SimulatedNetwork implements LinkFilter {
         if (allOpen) {
             return true;
         }
-        // A node that does not use this filter has no name here, but cannot reach a killed node either.
+        // A node that does not use this filter has no registered name and gets the empty name here. Messages between
+        // such a node and a killed node are still dropped.
         String source = names.getOrDefault(from, "");
         String target = names.getOrDefault(to, "");
         if (source.equals(target)) {

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.transport;
 import org.jgroups.util.DefaultThreadFactory;
 
 /**
- * Creates the network threads of a node, including those of JGroups. They are daemon threads named
+ * Creates the network threads of a node, including the threads of JGroups. Each thread is a daemon thread named
  * {@code elastickv-NODE-net-ROLE-NUMBER}.
  */
 final class TransportThreads extends DefaultThreadFactory {

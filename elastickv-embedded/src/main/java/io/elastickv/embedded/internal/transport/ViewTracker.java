@@ -70,9 +70,9 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // Fail the pending RPCs to the node that left, unless the new JGroups view (the member list) has another
-            // member with the same name, such as the same node after a restart. The link to a node is looked up by its
-            // name, so some of the pending RPCs may already be addressed to that new member, and those must not fail.
+            // Fail the pending RPCs to the node that left, with one exception. The new JGroups view (member list) may
+            // contain another member with the same name, such as the restarted node. RPCs are addressed by name, so
+            // some pending RPCs may already be on their way to the new member. In that case no RPC is failed.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }
@@ -119,7 +119,10 @@ final class ViewTracker implements Receiver {
         return address instanceof ExtendedUUID uuid ? print(uuid) : String.valueOf(address);
     }
 
-    /** Returns the node name in an address, or the logical name or UUID of an address without a node name. */
+    /**
+     * Returns the node name that a JGroups address contains. If the address contains no node name, returns the
+     * address's logical name or UUID instead.
+     */
     static String print(ExtendedUUID address) {
         byte[] name = address.get(ChannelStack.NAME_KEY);
         return name == null ? address.print() : new String(name, StandardCharsets.UTF_8);

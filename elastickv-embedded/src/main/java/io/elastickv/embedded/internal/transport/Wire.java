@@ -13,9 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The fast connection to a peer: a socket that an event loop reads and writes directly. No other thread relays a frame
- * between the thread that produces it and the thread that consumes it. The connection never blocks: frames that the
- * peer cannot receive yet stay in the peer's queue of outgoing frames.
+ * The fast connection to a peer, which is a socket that an event loop reads and writes directly. Small messages travel
+ * over the socket in batches called frames. No helper thread stands between the thread that produces a frame and the
+ * thread that consumes it.
+ *
+ * <p>The connection never blocks. If the peer cannot receive more data yet, the frames stay in the send queue for that
+ * peer.
  *
  * <p>Both directions carry a sequence of frames, each preceded by its length in four bytes. Large messages and JGroups'
  * own messages use a second connection to the peer instead, the bulk connection, which belongs to JGroups.

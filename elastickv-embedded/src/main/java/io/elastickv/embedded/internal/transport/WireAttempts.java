@@ -11,8 +11,9 @@ final class WireAttempts {
     private static final long RETRY_NANOS = 10_000_000_000L;
 
     /**
-     * How long this node waits before it opens the connection itself, when the peer is the side that normally connects.
-     * The peer may never succeed, because a firewall may allow connections in only one direction.
+     * How long this node waits for the peer to open the connection, if the peer is the side that normally connects.
+     * After this time, this node opens the connection itself. The peer may never succeed, because a firewall may allow
+     * connections in only one direction.
      */
     private static final long PEERS_TURN_NANOS = 2_000_000_000L;
 

@@ -26,9 +26,13 @@ public final class WireLoop implements AutoCloseable {
     private static final int OUT_BYTES = 128 << 10;
 
     /**
-     * The size of the buffer for TLS records. The buffer is large enough for a full write buffer ({@link #OUT_BYTES})
-     * in encrypted form. It is also small enough that its decrypted contents fit into the read buffer
-     * ({@link #IN_BYTES}) together with a partly received frame.
+     * The size of the buffer for encrypted data (TLS records). The size meets two requirements:
+     *
+     * <ul>
+     *   <li>The buffer can hold the encrypted form of a full write buffer ({@link #OUT_BYTES}).
+     *   <li>After decryption, the buffer's contents fit into the read buffer ({@link #IN_BYTES}), even if the read
+     *       buffer already holds a partly received frame.
+     * </ul>
      */
     private static final int RECORD_BYTES = OUT_BYTES + 2 * TlsSession.MAX_RECORD_BYTES;
 
@@ -57,8 +61,9 @@ public final class WireLoop implements AutoCloseable {
     }
 
     /**
-     * Sets the executor that runs tasks on the event loop, and lets the loop take on fast connections (sockets that the
-     * loop reads and writes directly). The executor must reject tasks once the loop has stopped.
+     * Sets the executor that runs tasks on the event loop. After this call, the event loop can be given fast
+     * connections, which are sockets that the loop reads and writes directly. The executor must reject tasks once the
+     * event loop has stopped.
      */
     public void runBy(Executor loop) {
         executor = loop;

@@ -24,8 +24,8 @@ final class WireTls {
     }
 
     /**
-     * Encrypts {@code plain}. The result is in a buffer that all connections of the event loop share, so it is valid
-     * only until the next read or write on any of them.
+     * Encrypts {@code plain} and returns the encrypted bytes. All connections of the event loop share the returned
+     * buffer. The result is therefore valid only until the next read or write on any connection of the same event loop.
      */
     ByteBuffer encrypt(ByteBuffer plain) throws IOException {
         ByteBuffer records = loop.records().clear();

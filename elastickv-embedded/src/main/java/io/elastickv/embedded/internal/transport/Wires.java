@@ -14,21 +14,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a node's <em>fast connections</em> ({@link Wire}), which carry small messages and are read and written by the
- * event loops. A node has one to each reachable peer, in addition to the <em>bulk connection</em> that JGroups uses.
- * Both kinds use the same port.
+ * Opens a node's <em>fast connections</em> ({@link Wire}). A fast connection carries small messages, and an event loop
+ * reads and writes it directly. A node has one fast connection to each reachable peer, in addition to the <em>bulk
+ * connection</em> that JGroups uses. Both kinds of connection use the same port.
  *
- * <p>The node with the lower address opens the fast connection. Once connected, it sends a four-byte greeting, a
- * protocol version byte and its own address. The peer replies with the version byte, and messages can then be sent. A
- * peer that does not support fast connections closes the socket instead, and JGroups' connection continues to carry all
- * traffic.
+ * <p>Of two nodes, the node with the lower address opens the fast connection. After connecting, that node sends a
+ * four-byte greeting, a protocol version byte and its own address. The peer replies with the version byte, and messages
+ * can then be sent.
+ *
+ * <p>A peer that does not support fast connections closes the socket instead of replying. The JGroups connection to
+ * that peer then continues to carry all traffic.
  */
 final class Wires {
     private static final Logger log = LoggerFactory.getLogger(Wires.class);
 
     /**
-     * The first bytes of a {@link Wire} connection. They distinguish it from a JGroups connection, which starts with
-     * "bela".
+     * The first bytes that are sent on a {@link Wire} connection. The receiver uses these bytes to tell the connection
+     * from a JGroups connection, which starts with "bela".
      */
     private static final byte[] GREETING = {'e', 'k', 'v', 'w'};
 

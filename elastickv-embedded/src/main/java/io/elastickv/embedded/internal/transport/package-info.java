@@ -5,8 +5,8 @@
  * <p>Two nodes have up to two connections. The fast connection ({@code Wire}) carries small messages, and an event loop
  * reads and writes it directly. The bulk connection belongs to the node's JGroups channel and carries everything else.
  *
- * <p>Only this package imports {@code org.jgroups}. It does not depend on the higher layers, and treats payloads as
- * opaque bytes. docs/adr/0010 and 0011 explain the design.
+ * <p>This package is the only package that imports {@code org.jgroups}. The transport does not depend on the higher
+ * layers, and treats payloads as opaque bytes. docs/adr/0010 and 0011 explain the design.
  *
  * <p>Large because it isolates JGroups from the rest of the code, and its classes pass JGroups types to each other.
  */

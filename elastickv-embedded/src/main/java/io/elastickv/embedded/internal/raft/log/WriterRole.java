@@ -8,14 +8,20 @@ import org.jspecify.annotations.Nullable;
  * The exclusive right to write to the log. The role normally belongs to the writer thread. Another thread may borrow
  * the role while the writer thread is parked.
  *
- * <p>State that only the role's holder accesses needs neither locks nor volatile fields. The previous holder writes an
- * atomic reference when it releases the role, and the next holder reads that reference, which establishes a
- * happens-before relationship.
+ * <p>Fields that only the current holder of the writer role accesses need neither locks nor {@code volatile}. The
+ * previous holder writes an atomic reference when it releases the role, and the next holder reads the same reference.
+ * That write and read establish a happens-before relationship between the two threads.
  *
- * <p>Queued work is never overlooked, even if thread A queues it just as thread B releases the writer role (the right
- * to write to the log). A queues the work and then calls {@link #wake}. B calls {@link #release} and then checks the
- * queue. Each thread thus performs a volatile write before a volatile read, so at least one sees the other's write.
- * Either A sees that the role is free and wakes the writer thread, or B sees the queued work.
+ * <p>Queued work is never overlooked, even if thread A queues the work just as thread B gives up the right to write to
+ * the log. At least one of the two threads sees the other thread's action, because each thread performs a volatile
+ * write before a volatile read:
+ *
+ * <ul>
+ *   <li>Thread A queues the work and then calls {@link #wake}. If A sees that the right to write is free, A wakes the
+ *       writer thread.
+ *   <li>Thread B calls {@link #release} and then checks the queue. If A did not see the release, B sees the queued
+ *       work.
+ * </ul>
  */
 final class WriterRole {
 
