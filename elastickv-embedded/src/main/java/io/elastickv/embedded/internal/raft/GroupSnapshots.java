@@ -80,8 +80,8 @@ public interface GroupSnapshots {
     interface Capture extends AutoCloseable {
 
         /**
-         * Writes this copy-on-write view of the state as a durable checkpoint. This method blocks, so it must run on a
-         * background thread. It may be called only once.
+         * Writes this copy-on-write view of the state as a durable checkpoint. This method blocks and must therefore
+         * run on a background thread. Call this method at most once.
          *
          * @return the retained checkpoints, newest first, including the new checkpoint
          * @throws RuntimeException if the checkpoint cannot be written; the existing checkpoints remain intact

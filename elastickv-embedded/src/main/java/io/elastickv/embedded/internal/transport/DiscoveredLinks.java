@@ -94,7 +94,7 @@ final class DiscoveredLinks {
         if (gap == null && !silent.isEmpty()) {
             gap = "no answer from " + silent;
         } else if (gap == null && announced.values().stream().noneMatch(context.tcp()::isSelf)) {
-            gap = "the discovery does not name this node itself, only " + found
+            gap = "the discovery result does not include this node; it has only " + found
                     + " (a Kubernetes service needs publishNotReadyAddresses)";
         }
         return new Discovered(

@@ -127,7 +127,12 @@ public final class NodeRpc implements Rpc {
         try {
             handler.handle(from, payload, answer);
         } catch (RejectedExecutionException e) {
-            log.debug("{}: closing, a call of method {} from {} is not answered", channel.nodeName(), method, from, e);
+            log.debug(
+                    "{}: a call of RPC method {} from {} is not answered because this node is closing",
+                    channel.nodeName(),
+                    method,
+                    from,
+                    e);
             answer.send(Frames.STATUS_FAILED, NOTHING);
         } catch (RuntimeException | Error e) {
             channel.counters().callbackFailures.increment();

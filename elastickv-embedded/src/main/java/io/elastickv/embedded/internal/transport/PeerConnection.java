@@ -69,7 +69,8 @@ final class PeerConnection extends TcpConnection {
         IpAddress peer = new IpAddress();
         peer.readFrom(in);
         if (socket.tls() != null && !peer.equals(new IpAddress(socket.peer().address()))) {
-            throw new IOException("the peer has announced " + socket.peer().address() + ", and now says " + peer);
+            throw new IOException("the peer has announced the address "
+                    + socket.peer().address() + " in the handshake, but now reports the address " + peer);
         }
         return peer;
     }

@@ -78,7 +78,7 @@ final class ViewTracker implements Receiver {
             }
         }
         log.debug(
-                "{}: view {} has {}, joined {}, left {}",
+                "{}: view {} has the members {}; joined: {}; left: {}",
                 context.nodeName(),
                 newView.getViewId().getId(),
                 members,

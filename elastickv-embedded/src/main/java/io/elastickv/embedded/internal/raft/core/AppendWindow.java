@@ -48,9 +48,9 @@ final class AppendWindow {
      *   <li>The bulk connection may still hold earlier append requests that the follower will reject.
      * </ul>
      *
-     * <p>While the leader waits for a backlog on the bulk connection to clear, it sends one append request at a time,
-     * always on that connection. The connection preserves order. When the request arrives, everything before it has
-     * therefore left the connection, and the backlog is gone.
+     * <p>While the leader waits for a backlog on the bulk connection to clear, only one append request at a time is
+     * sent, always on the bulk connection. The connection preserves order, so the request arrives only after all
+     * earlier messages. The request's arrival therefore proves that the backlog is gone.
      */
     private boolean recovering;
 

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * member has acknowledged may be missing from the end of its log. For example, the entries may never have been synced
  * to disk.
  *
- * <p>A member that may have lost acknowledged entries must not vote until it has recovered them. Its vote could
- * otherwise elect a candidate that lacks the same entries.
+ * <p>A member that may have lost acknowledged entries must not vote until the entries are recovered. By voting earlier,
+ * the member could help to elect a candidate that lacks the same entries.
  *
  * <p>To recover lost entries, the member asks the leader for the leader's last log index. If the leader changes, the
  * member asks the new leader. The recovery is complete once the member's log is durable and matches the leader's log up
@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The member has committed an entry that differs from the leader's entry.
  * </ul>
  *
- * <p>A member that stopped because its log contradicts the leader's log may discard its data and fetch the leader's
- * state only in two cases (see {@link CoreState#contradicted}):
+ * <p>After a stop caused by a conflict with the leader's log, a member may have to keep its data. Discarding the data
+ * and fetching the leader's state is allowed only in two cases (see {@link CoreState#contradicted}):
  *
  * <ul>
  *   <li>The member may have lost the tail of its log.

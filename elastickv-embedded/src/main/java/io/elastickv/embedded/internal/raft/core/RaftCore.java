@@ -391,7 +391,7 @@ public final class RaftCore {
     public void snapshotInstalled(long index, long term, Configuration configuration) {
         s.checkUsable();
         if (!acceptsSnapshot(index)) {
-            throw s.broken("a snapshot at " + index + " was installed over a state at " + s.appliedIndex
+            throw s.broken("a snapshot at index " + index + " was installed over a state at " + s.appliedIndex
                     + " with a log that starts at " + s.log.firstIndex());
         }
         wake();

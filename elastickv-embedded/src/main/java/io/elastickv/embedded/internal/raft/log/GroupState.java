@@ -107,14 +107,14 @@ final class GroupState {
         }
         if (index == lastIndex + 1) {
             if (term < terms.lastTerm()) {
-                return "entry " + index + " of term " + term + " follows one of term " + terms.lastTerm();
+                return "entry " + index + " of term " + term + " follows an entry of term " + terms.lastTerm();
             }
         } else if (index > lastIndex || index < firstIndex) {
-            return "entry " + index + " does not fit entries " + firstIndex + " to " + lastIndex;
+            return "entry " + index + " neither follows nor replaces the entries " + firstIndex + " to " + lastIndex;
         } else if (index <= commitIndex) {
-            return "entry " + index + " would replace one at or below the commit index " + commitIndex;
+            return "entry " + index + " would replace an entry at or below the commit index " + commitIndex;
         } else if (term < terms.termAt(index - 1)) {
-            return "entry " + index + " of term " + term + " follows one of term " + terms.termAt(index - 1);
+            return "entry " + index + " of term " + term + " follows an entry of term " + terms.termAt(index - 1);
         } else {
             terms.truncateFrom(index);
         }
@@ -143,11 +143,12 @@ final class GroupState {
     @Nullable
     String base(long index, long term, boolean replacesAll) {
         if (index < 0 || (index > 0 && term < 1)) {
-            return "base " + index + " of term " + term + " is invalid";
+            return "compaction up to entry " + index + " of term " + term + " is invalid";
         }
         if (replacesAll && !(index == base && term == baseTerm && !hasEntries())) {
             if (index <= commitIndex) {
-                return "base " + index + " of term " + term + " contradicts what is committed up to " + commitIndex;
+                return "compaction up to entry " + index + " of term " + term
+                        + " contradicts the entries that are committed up to index " + commitIndex;
             }
             terms.clear();
             lastIndex = index;
@@ -155,8 +156,8 @@ final class GroupState {
         } else if (index < base || index == 0) {
             return null;
         } else if (contradicts(index, term)) {
-            return "base " + index + " of term " + term + " fits none of the entries " + firstIndex + " to "
-                    + lastIndex;
+            return "compaction up to entry " + index + " of term " + term + " matches none of the entries " + firstIndex
+                    + " to " + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
             // The log is compacted up to index, but there is a gap between index and the first entry replayed so far. A
             // later record in the log must either supply the entries in the gap or mark them as compacted.
@@ -219,7 +220,7 @@ final class GroupState {
             return "term " + next.term() + " after term " + hardState.term();
         }
         if (next.term() == hardState.term() && vote != null && !Objects.equals(vote, next.votedFor())) {
-            return "vote for " + next.votedFor() + " in term " + next.term() + " after one for " + vote;
+            return "vote for " + next.votedFor() + " in term " + next.term() + " after a vote for " + vote;
         }
         hardState = next;
         return null;
