@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.control.SplitWarmUp;
+import io.elastickv.embedded.internal.node.control.ShardWarmUp;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.CatalogFollower;
 import io.elastickv.embedded.internal.node.placement.NodePlacement;
@@ -117,9 +117,8 @@ final class Bootstrap {
             openRoutes(formed, known, created);
             if (storage != null) {
                 start(storage.replicas(), created, known, recovered == null);
-                // Warm up the code for shard splits only after a delay, so that the warm-up does not slow down startup.
-                // A node that closes before then skips the warm-up.
-                threads.after(WARM_UP_DELAY_NANOS, () -> SplitWarmUp.soon(config, threads.splits()));
+                // The delay keeps the warm-up from slowing down startup. A node that closes earlier skips the warm-up.
+                threads.after(WARM_UP_DELAY_NANOS, () -> ShardWarmUp.runOnce(config, threads.splits(), () -> {}));
             }
             return known;
         } catch (RuntimeException e) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.node.control.ShardWarmUp;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -260,7 +261,8 @@ public final class ClusterEntry {
                 layout -> threads.control(() -> joined.accept(layout)),
                 refused);
         joining = attempt;
-        threads.soonAndWhile(POLL_MILLIS, attempt::poll);
+        // Busy shards move to a node as soon as the node has joined, so the node warms up before it asks to join.
+        ShardWarmUp.runOnce(config, threads.splits(), () -> threads.soonAndWhile(POLL_MILLIS, attempt::poll));
     }
 
     /**

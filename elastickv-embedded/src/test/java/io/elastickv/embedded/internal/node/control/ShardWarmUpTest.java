@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -10,13 +10,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-class SplitWarmUpTest {
+class ShardWarmUpTest {
 
     /** In a real node, a failed warm-up would be visible only as a longer wait during the first split. */
     @ParameterizedTest
     @EnumSource
-    void whatIsRehearsedWorks(StorageEngine storage, @TempDir Path directory) {
+    void theWarmUpReadsEveryKeyThatItHasWritten(StorageEngine storage, @TempDir Path directory) {
         NodeConfig config = NodeConfigs.of("n1", directory, storage);
-        assertThatCode(() -> SplitWarmUp.rehearse(config)).doesNotThrowAnyException();
+        assertThat(ShardWarmUp.rehearse(config)).isEqualTo(1_500);
     }
 }
