@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>An operation reports a failure by completing its future exceptionally. Futures complete on the node's callback
- * executor. Functions passed to {@link #compute} and similar methods run on that executor or on the node's own threads.
+ * executor. A function that you pass to {@link #compute} or a similar method runs either on that executor or on the
+ * node's own threads.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -164,8 +165,8 @@ public interface AsyncDistributedMap<K, V> {
      * {@link DistributedMap#compute}.
      *
      * @param key the key to update
-     * @param function receives the key and the current value, which is null if there is no entry; returns the new
-     *     value, or null to remove the entry
+     * @param function a function that computes the new value from the key and the current value. The current value is
+     *     null if there is no entry. The function returns null to remove the entry.
      * @return a future that completes with the new value, or an empty optional if the function returned null
      */
     CompletableFuture<Optional<V>> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function);
@@ -185,7 +186,8 @@ public interface AsyncDistributedMap<K, V> {
      * form of {@link DistributedMap#merge}.
      *
      * @param key the key to update
-     * @param value the value to store if there is no entry, or else to combine with the existing value
+     * @param value the value to store if there is no entry. If there is an entry, this value is combined with the
+     *     entry's value.
      * @param function receives the existing value and {@code value}; returns the new value, or null to remove the entry
      * @return a future that completes with the new value, or an empty optional if the entry was removed
      */

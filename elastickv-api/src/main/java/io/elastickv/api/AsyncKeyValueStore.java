@@ -50,8 +50,8 @@ public interface AsyncKeyValueStore {
      * Reads the value of a key. This method is the asynchronous form of {@link KeyValueStore#get(Bytes)}.
      *
      * @param key the key to read
-     * @return a future that completes with the value with its version and expiry, or an empty optional if the key does
-     *     not exist
+     * @return a future of the key's value, version and expiry. If the key does not exist, the future completes with an
+     *     empty optional.
      */
     CompletableFuture<Optional<VersionedValue>> get(Bytes key);
 
@@ -61,8 +61,8 @@ public interface AsyncKeyValueStore {
      *
      * @param key the key to read
      * @param consistency how up to date the value must be
-     * @return a future that completes with the value with its version and expiry, or an empty optional if the key does
-     *     not exist
+     * @return a future of the key's value, version and expiry. If the key does not exist, the future completes with an
+     *     empty optional.
      */
     CompletableFuture<Optional<VersionedValue>> get(Bytes key, ReadConsistency consistency);
 
@@ -354,13 +354,16 @@ public interface AsyncKeyValueStore {
     CompletableFuture<@Nullable Void> clear();
 
     /**
-     * Runs a function as a strictly serializable transaction. This method is the asynchronous form of
-     * {@link KeyValueStore#transact(Function)}. The body runs on one of the node's threads, and its reads block that
-     * thread. A node runs at most 64 such bodies at a time, and further bodies wait.
+     * Runs a function, called the body, as a strictly serializable transaction. This method is the asynchronous form of
+     * {@link KeyValueStore#transact(Function)}.
+     *
+     * <p>The transaction's body runs on one of the node's threads, and each read in the body blocks that thread. A node
+     * runs at most 64 bodies of asynchronous transactions at a time. Further bodies wait for their turn.
      *
      * @param <T> the type of the function's result
      * @param body the function that reads and writes through the given transaction
-     * @return a future that completes with the result of the run that committed, or with the body's exception
+     * @return a future of the value that the body returned in the attempt that committed. If the body throws an
+     *     exception, the future fails with that exception.
      */
     default <T extends @Nullable Object> CompletableFuture<T> transact(Function<Transaction, T> body) {
         return transact(List.of(), body);
@@ -373,7 +376,8 @@ public interface AsyncKeyValueStore {
      * @param <T> the type of the function's result
      * @param keys the keys that the body is expected to use
      * @param body the function that reads and writes through the given transaction
-     * @return a future that completes with the result of the run that committed, or with the body's exception
+     * @return a future of the value that the body returned in the attempt that committed. If the body throws an
+     *     exception, the future fails with that exception.
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default <T extends @Nullable Object> CompletableFuture<T> transact(

@@ -6,9 +6,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Exports the whole cluster to a single backup file and restores such files. Obtain an instance from
- * {@link ElastickvNode#backups()} of any node, including a storage-less node. The file is on that node's machine. All
- * methods block. Implementations are thread-safe.
+ * Exports the whole cluster to a single backup file, and restores backup files. Obtain an instance from
+ * {@link ElastickvNode#backups()} of any node, even a node that stores no data. The backup file is on the machine of
+ * the node that you use. All methods block. Implementations are thread-safe.
  *
  * <pre>{@code
  * Path file = Path.of("all.backup");
@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  * node.backups().importFrom(file, ImportMode.INTO_EMPTY, Duration.ofMinutes(10));
  * }</pre>
  *
- * <p>A backup contains the keys, their values and their expiry times. Versions are not saved; restored keys get new
- * versions.
+ * <p>A backup contains each key with its value and its expiry time. A backup does not contain the version numbers of
+ * the keys, so restored keys get new versions.
  *
  * <p>A file system error, such as a full disk, causes an {@link java.io.UncheckedIOException} whose message names the
  * file and suggests a remedy. A timeout that is not positive causes an {@link IllegalArgumentException}.
@@ -27,8 +27,8 @@ import java.util.function.Consumer;
 public interface Backups {
 
     /**
-     * The progress of an export or an import. The numbers start at zero in each stage, and also when an export has to
-     * start again because a node failed.
+     * The progress of an export or an import. The numbers start at zero in each stage. If a node fails and the export
+     * has to start again, the numbers also return to zero.
      *
      * @param stage the work that is in progress
      * @param entries the number of entries that the stage has processed
@@ -52,15 +52,15 @@ public interface Backups {
      * during the call. The snapshot contains every write that was acknowledged before that point and no write that
      * began later.
      *
-     * <p>Reads continue during the export, and writes are paused for a few milliseconds. The file appears under its
-     * final name only when it is complete and synced to disk.
+     * <p>During the export, the cluster keeps serving reads, and pauses writes for only a few milliseconds. The backup
+     * file gets its final name only after the file is complete and synced to disk.
      *
      * @param file the file to create; an existing file is never overwritten
      * @param timeout the maximum duration of the whole export
      * @return a description of the backup
      * @throws InvalidRequestException if the file already exists
-     * @throws UnavailableException if the shards' leaders could not be reached, or did not remain leaders long enough,
-     *     within the timeout; no file is created
+     * @throws UnavailableException if the export did not finish within the timeout, because a shard's leader was
+     *     unreachable or lost its leadership too soon. No file is created.
      */
     BackupInfo exportTo(Path file, Duration timeout);
 
@@ -91,9 +91,10 @@ public interface Backups {
      * @param mode how to treat keys that already exist in the cluster
      * @param timeout the maximum duration of the whole import
      * @return the numbers of restored and expired keys
-     * @throws InvalidRequestException if the file does not exist (reason {@code INVALID_ARGUMENT}), is corrupt or not a
-     *     backup ({@code DAMAGED}), or was written by a newer release ({@code UNSUPPORTED}), or if the cluster contains
-     *     keys and {@code mode} requires an empty cluster ({@code NOT_EMPTY}); nothing was written
+     * @throws InvalidRequestException if the import is rejected before anything is written. The reason is
+     *     {@code INVALID_ARGUMENT} if the file does not exist. The reason is {@code DAMAGED} if the file is corrupt or
+     *     is not a backup. The reason is {@code UNSUPPORTED} if a newer release wrote the file. The reason is
+     *     {@code NOT_EMPTY} if {@code mode} requires an empty cluster but the cluster contains keys.
      * @throws UnavailableException if the cluster could not be reached; nothing was written
      * @throws OutcomeUnknownException if the import failed after some keys were written; the message states how many
      */
@@ -123,8 +124,9 @@ public interface Backups {
      *
      * @param file the backup file
      * @return a description of the backup
-     * @throws InvalidRequestException if the file does not exist (reason {@code INVALID_ARGUMENT}), is corrupt or not a
-     *     backup ({@code DAMAGED}), or was written by a newer release ({@code UNSUPPORTED})
+     * @throws InvalidRequestException if the file cannot be used. The reason is {@code INVALID_ARGUMENT} if the file
+     *     does not exist. The reason is {@code DAMAGED} if the file is corrupt or is not a backup. The reason is
+     *     {@code UNSUPPORTED} if a newer release wrote the file.
      */
     BackupInfo verify(Path file);
 
@@ -132,11 +134,12 @@ public interface Backups {
      * Passes a consistent snapshot of all keys with a given prefix to a visitor. Writes are paused for a few
      * milliseconds while the snapshot is taken.
      *
-     * <p>This method writes the keys that have the prefix, together with their values, to a temporary file. The keys
-     * alone must also fit in the heap.
+     * <p>This method writes the matching keys and their values to a temporary file, so the values do not have to fit in
+     * the heap. All matching keys must fit in the heap together.
      *
-     * <p>If the keys belong to a small {@link DistributedMap}, only that map is read. Otherwise, this method reads the
-     * whole store, and first waits for any replica that is writing a checkpoint (a copy of its state on disk).
+     * <p>The cost of a scan depends on the prefix. If the matching keys belong to a small {@link DistributedMap}, the
+     * scan reads only that map. In all other cases, the scan reads the whole store. Before reading the whole store, the
+     * scan waits for every replica that is currently saving its state to disk (writing a checkpoint).
      *
      * @param prefix the prefix of the keys to visit
      * @param timeout the maximum duration of the scan

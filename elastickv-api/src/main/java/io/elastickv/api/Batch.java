@@ -40,9 +40,9 @@ public final class Batch {
     }
 
     /**
-     * A batch step of one of the kinds that the first release of Elastickv already had. This interface will get no new
-     * subtypes, so a switch over its subtypes remains exhaustive. Kinds of steps that were added later implement only
-     * {@link Action}.
+     * A batch step whose kind already existed in the first release of Elastickv. Kinds of steps that were added later
+     * implement only {@link Action}, and not this interface. This interface therefore never gets new subtypes, and a
+     * {@code switch} over its subtypes remains exhaustive.
      */
     public sealed interface Step extends Action {
         @Override
@@ -82,8 +82,9 @@ public final class Batch {
     public record Expire(Bytes key, Expiry expiry) implements Step {}
 
     /**
-     * A step that adds a number to a counter, like {@link KeyValueStore#increment(Bytes, long, Expiry)}. If the value
-     * is not an integer or the result would overflow, this step has no effect, but the other steps still run.
+     * A step that adds a number to a counter, like {@link KeyValueStore#increment(Bytes, long, Expiry)}. This step has
+     * no effect if the stored value is not an integer or the result would overflow. The other steps of the batch still
+     * run in that case.
      *
      * @param key the key of the counter
      * @param delta the number to add
@@ -129,8 +130,8 @@ public final class Batch {
     }
 
     /**
-     * Returns the fencing tokens of the locks, permits and leaderships that must still be held for this batch to take
-     * effect.
+     * Returns the fencing tokens that this batch requires. Each token stands for a lock, a semaphore permit or a
+     * leadership. The batch takes effect only if all of these are still held.
      *
      * @return an unmodifiable list of fences
      */
@@ -204,9 +205,11 @@ public final class Batch {
         }
 
         /**
-         * Makes the batch take effect only if a lock, permit or leadership is still held. If the name of the lock,
-         * semaphore or election has the same {@linkplain KeySlot hash tag} as the batch's keys, the check adds no cost.
-         * Otherwise, the batch is executed as a transaction across slots, which is slower.
+         * Makes the batch take effect only if a lock, a semaphore permit or a leadership is still held.
+         *
+         * <p>The cost of checking a fencing token depends on the name of its lock, semaphore or election. If that name
+         * has the same {@linkplain KeySlot hash tag} as the batch's keys, the check is free. With any other name, the
+         * batch runs as a transaction across slots, which is slower.
          *
          * @param fence the fencing token of the lock, permit or leadership that must be held
          * @return this builder

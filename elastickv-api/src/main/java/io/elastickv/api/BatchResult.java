@@ -9,8 +9,9 @@ import java.util.List;
  * step:
  *
  * <ul>
- *   <li>For a get, {@code applied} is true if the key exists, and {@code previous} is the value that was read.
- *   <li>For an increment that took effect, {@code previous} is the <em>new</em> value of the counter.
+ *   <li>For a get step, {@code applied} is true if the key exists, and {@code previous} holds the value that was read.
+ *   <li>For an increment step that took effect, {@code previous} holds the <em>new</em> value of the counter, despite
+ *       its name.
  *   <li>For a put, delete or expire, {@code applied} is true if the step took effect.
  * </ul>
  *
@@ -18,11 +19,16 @@ import java.util.List;
  * @param results the result of each step, in order; empty if the batch was not applied
  */
 public record BatchResult(boolean applied, List<WriteResult> results) {
-    /** The identity of this empty list marks a lost fence, because a released record cannot gain a component. */
+    /**
+     * A special empty list that means "the batch required a lock that is no longer held". {@link #fenceLost} recognizes
+     * this list with {@code ==}. A boolean component would be simpler, but adding a component to this published record
+     * would break existing programs.
+     */
     private static final List<WriteResult> FENCE_LOST = Collections.unmodifiableList(new ArrayList<>());
 
     /**
-     * Returns the result of a batch that was not applied because a fence was lost.
+     * Returns the result of a batch that was not applied because a required lock, permit or leadership was no longer
+     * held.
      *
      * @return a result whose {@link #fenceLost} method returns {@code true}
      */
@@ -31,8 +37,11 @@ public record BatchResult(boolean applied, List<WriteResult> results) {
     }
 
     /**
-     * Returns whether the batch was not applied and requires a {@link Fence} whose grant has ended. Repeating such a
-     * batch cannot succeed. Other requirements of the batch may have failed too. {@link #equals} ignores this property.
+     * Returns whether the batch was not applied and a lock, permit or leadership that the batch requires is no longer
+     * held. A batch states that requirement with a {@link Fence}.
+     *
+     * <p>If this method returns true, repeating the batch cannot succeed. Other requirements of the batch may have
+     * failed too. {@link #equals} ignores the result of this method.
      *
      * @return {@code true} if a required fence is known to be lost
      */

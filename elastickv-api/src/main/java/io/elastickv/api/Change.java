@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the value
  * @param kind the kind of event
  * @param key the changed key, or null for {@code RESET} and {@code SYNCED}
- * @param value the new value for {@code PUT}, or null for all other kinds; a watch
- *     {@linkplain Watch#withPreviousValues() with previous values} also has a value for {@code DELETE} and
- *     {@code EXPIRE}
- * @param version the version of the change, which is never less than the version of the key's previous change; 0 for
- *     {@code RESET} and {@code SYNCED}
+ * @param value the new value in a {@code PUT} event, and normally null in all other events. If the watch
+ *     {@linkplain Watch#withPreviousValues() reports previous values}, {@code DELETE} and {@code EXPIRE} events have a
+ *     value too.
+ * @param version the version of the change. For one key, the version never decreases from one change to the next. In
+ *     {@code RESET} and {@code SYNCED} events, the version is 0.
  * @param cursor the position after this event; pass it to {@link Watch#from} to resume with the next event
  */
 public record Change<K, V>(
@@ -34,12 +34,15 @@ public record Change<K, V>(
         /** The key expired and was removed. */
         EXPIRE,
         /**
-         * Changes may have been missed, so the subscriber must discard the state that it built from earlier events. The
-         * current values of the watched keys follow as {@code PUT} events, mixed with the changes that happen in the
-         * meantime. A {@code SYNCED} event then signals that all current values have been delivered.
+         * The subscriber may have missed changes, and must discard the state that it built from earlier events. The
+         * watch next delivers the current value of each watched key as a {@code PUT} event. New changes may arrive
+         * between these events. Finally, a {@code SYNCED} event signals that all current values have been delivered.
          */
         RESET,
-        /** All current values of the watched keys, which are sent after a {@code RESET}, have been delivered. */
+        /**
+         * Marks the end of the resynchronization that a {@code RESET} event started. The watch has now delivered the
+         * current values of all watched keys.
+         */
         SYNCED
     }
 }

@@ -37,8 +37,8 @@ public interface ClusterAdmin {
      * @param shardId the ID of the shard
      * @param node the name of the node that should store the new replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the shard does not exist, the node is not a member that stores data, or the
-     *     node already has a replica of the shard
+     * @throws InvalidRequestException if the replica cannot be added, for one of three reasons. The shard does not
+     *     exist. The node is not a cluster member that stores data. The node already has a replica of the shard.
      * @throws UnavailableException if the change did not complete in time; the message states what is missing
      */
     void addReplica(int shardId, String node, Duration timeout);
@@ -59,8 +59,8 @@ public interface ClusterAdmin {
     void removeReplica(int shardId, String node, Duration timeout);
 
     /**
-     * Sets which changes to the placement the cluster makes automatically. Operations that are already in progress run
-     * to completion.
+     * Sets how far the cluster may rearrange its shards, replicas and leaders automatically. Changes that are already
+     * in progress run to completion.
      *
      * @param automation the new automation level
      * @param timeout the maximum time to wait
@@ -81,21 +81,25 @@ public interface ClusterAdmin {
     void setReplicationFactor(int replicas, Duration timeout);
 
     /**
-     * Moves all leaderships and then all replicas off a node, and waits until the node has none left. The node can then
-     * leave the cluster without causing any request to fail. If the timeout expires after the drain has started, the
-     * drain continues. Call this method again to keep waiting.
+     * Empties a node, so that the node can leave the cluster without causing any request to fail. This method moves all
+     * shard leaderships and then all replicas to other nodes, and waits until the moves are complete.
+     *
+     * <p>If the timeout expires after the drain has started, the drain continues in the background. Call this method
+     * again to keep waiting.
      *
      * @param node the name of the node to drain
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the node is not a member that stores data, there are too few other nodes to
-     *     take its replicas, or the automation level is {@link Automation#OFF}
+     * @throws InvalidRequestException if the node cannot be drained, for one of three reasons. The node is not a
+     *     cluster member that stores data. Too few other nodes exist to take over the node's replicas. The automation
+     *     level is {@link Automation#OFF}.
      * @throws UnavailableException if the node was not drained in time; the message states what remains on the node
      */
     void drainNode(String node, Duration timeout);
 
     /**
-     * Cancels the drain of a node, so that the node stays in the cluster. Replicas and leaderships move back to the
-     * node only as far as balancing requires. This method has no effect if the node is not draining.
+     * Stops emptying a node that is being drained, so that the node stays in the cluster. Replicas and leaderships that
+     * have already left the node move back only if the cluster needs that to balance its load. If the node is not being
+     * drained, this method has no effect.
      *
      * @param node the name of the node
      * @param timeout the maximum time to wait
@@ -120,8 +124,9 @@ public interface ClusterAdmin {
     int splitShard(int shardId, int firstSlot, Duration timeout);
 
     /**
-     * Merges a shard with the shard that owns the slots directly after its own. The first shard takes over those slots,
-     * and the second shard is removed. If the timeout expires after the merge has started, the merge continues.
+     * Merges two shards that own adjacent slots. The shard {@code leftShardId} takes over the slots of the shard that
+     * directly follows it in slot order. That following shard is then removed. If the timeout expires after the merge
+     * has started, the merge continues in the background.
      *
      * @param leftShardId the ID of the shard with the lower slots
      * @param timeout the maximum time to wait
@@ -138,40 +143,48 @@ public interface ClusterAdmin {
      * @param from the name of the node that has the replica
      * @param to the name of the node that should receive the replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the shard does not exist, {@code from} has no replica of the shard, {@code to}
-     *     already has a replica of the shard, or {@code to} is not a member that stores data
+     * @throws InvalidRequestException if the replica cannot be moved, for one of four reasons. The shard does not
+     *     exist. The node {@code from} has no replica of the shard. The node {@code to} already has a replica of the
+     *     shard. The node {@code to} is not a cluster member that stores data.
      * @throws UnavailableException if the move did not complete in time; the message states what is missing
      */
     void moveReplica(int shardId, String from, String to, Duration timeout);
 
     /**
-     * Forces shards that have permanently lost a majority of their replicas to resume service. Each shard that
-     * {@link ClusterView#lostMajorities} reports continues from its most up-to-date surviving replica. <b>Writes that
-     * only the lost replicas had are lost permanently, even if they were acknowledged.</b>
+     * Forces shards back into service after a majority of their replicas has been lost permanently.
+     * {@link ClusterView#lostMajorities} lists the affected shards. Each affected shard continues from its most
+     * up-to-date surviving replica. <b>A write that reached only the lost replicas is lost permanently, even if the
+     * write was acknowledged.</b>
      *
-     * <p>Instead of calling this method, you can restore a backup or recover a lost node's data directory. After this
-     * method has been called, a recovered data directory cannot be used.
+     * <p>There are two alternatives to this forced recovery: restoring a backup, and getting a lost node's data
+     * directory back. Try to get the directory back first, because the directory cannot be used after a forced
+     * recovery.
      *
-     * <p>Make sure that the lost nodes do not start with their old data directories. A node that does is rejected as
-     * soon as it contacts a node that knows about the forced recovery, and must then be restarted with an empty
-     * directory. However, two lost nodes that reach only each other are not rejected and could serve their old data.
+     * <p>After a forced recovery, never start a lost node with its old data directory. The cluster rejects such a node
+     * as soon as the node contacts any node that knows about the recovery. The rejected node must then be restarted
+     * with an empty directory.
+     *
+     * <p>The protection against old data directories has one gap. If two lost nodes start with their old directories
+     * and can reach only each other, no node rejects them. The two nodes could then serve outdated data.
      *
      * <p>If the timeout expires after the recovery has started, the recovery continues. Call this method again to keep
      * waiting.
      *
-     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
-     *     empty directory may be omitted
+     * @param lostNodes the names of the nodes whose data is permanently lost. You may omit a node that has already
+     *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
-     *     node or to any member that is not named; or if all members are named
-     * @throws UnavailableException if a member that is not named did not answer or finish starting in time, or the
-     *     shards did not elect leaders in time
+     * @throws InvalidRequestException if {@code lostNodes} is wrong in one of three ways. First, the set names a node
+     *     that is not a cluster member. Second, the set names all members. Third, the set names a node that is
+     *     evidently not lost: the node still has its data, and is connected to the local node or to a surviving member.
+     * @throws UnavailableException if the timeout expired first. Every member that is not in {@code lostNodes} must
+     *     finish starting and answer within the timeout. The shards must also elect their leaders within the timeout.
      */
     List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout);
 
     /**
-     * Returns the active cluster version and the versions that the nodes support.
+     * Returns the progress of a rolling upgrade: the cluster version that is in use, and the versions that the nodes
+     * support. The cluster version determines which commands and data formats the nodes may use.
      *
      * @param timeout the maximum time to wait
      * @return the status of the rolling upgrade
@@ -180,17 +193,20 @@ public interface ClusterAdmin {
     UpgradeStatus upgradeStatus(Duration timeout);
 
     /**
-     * Keeps the cluster at its current cluster version, even after all nodes have been upgraded. While the hold is in
-     * effect, the nodes can be rolled back to the previous release. Call this method before you upgrade the first node.
+     * Stops the cluster from switching to new commands and data formats, even after all nodes have been upgraded. In
+     * other words, the cluster keeps its current cluster version. Until you call {@link #resumeUpgrade}, you can roll
+     * the nodes back to the previous release. Call this method before you upgrade the first node.
      *
      * @param timeout the maximum time to wait
-     * @throws UnavailableException if the hold did not take effect in time; the hold may still take effect
+     * @throws UnavailableException if the upgrade was not put on hold within the timeout; the request may still take
+     *     effect later
      */
     void holdUpgrade(Duration timeout);
 
     /**
-     * Ends a hold that {@link #holdUpgrade} started. The cluster activates the next cluster version as soon as all
-     * nodes support that version. The activation cannot be undone.
+     * Lets the cluster complete an upgrade that {@link #holdUpgrade} has paused. As soon as all nodes support the next
+     * cluster version, the cluster switches to the commands and data formats of that version. The switch cannot be
+     * undone.
      *
      * @param timeout the maximum time to wait
      * @throws UnavailableException if the change did not take effect in time; the change may still take effect
@@ -211,9 +227,12 @@ public interface ClusterAdmin {
     }
 
     /**
-     * Takes a lock, semaphore or leadership away from all its current holders, and grants it to the next waiters. The
-     * fences of the former holders fail from then on. The former holders are notified through {@link Grant#ended}, but
-     * may still be working when the next holder starts.
+     * Takes a lock, semaphore or leadership away from all current holders, and grants it to the callers that are next
+     * in the queue.
+     *
+     * <p>After a forced release, writes that require the fencing token of a former holder are rejected. Each former
+     * holder is notified through {@link Grant#ended}. However, a former holder may still be working when the next
+     * holder starts.
      *
      * @param name the name of the lock, semaphore or election
      * @param timeout the maximum time to wait
@@ -243,7 +262,7 @@ public interface ClusterAdmin {
 
     /**
      * Lists the watched keys, prefixes and maps. A watch stays in the list for 15 minutes after its last subscriber has
-     * left, because the cluster keeps recording its changes so that a subscriber can resume.
+     * left. During that time, the cluster keeps recording the changes for the watch, so that a subscriber can resume.
      *
      * @param timeout the maximum time to wait
      * @return the watches, ordered by their keys in the store
@@ -255,8 +274,9 @@ public interface ClusterAdmin {
     }
 
     /**
-     * Asks the nodes that store data how much memory they use. This method works without a majority. A node that does
-     * not answer in time, or that runs a release without this method, is left out.
+     * Asks each node that stores data how much memory the node uses. This method works even if the cluster has lost its
+     * majority. The result omits nodes that do not answer in time, and nodes whose older release does not support this
+     * method.
      *
      * @param timeout the maximum time to wait
      * @return one element for each node that has answered, ordered by node name

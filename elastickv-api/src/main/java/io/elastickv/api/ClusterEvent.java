@@ -3,8 +3,8 @@ package io.elastickv.api;
 import java.util.Optional;
 
 /**
- * An event in the cluster, as delivered to a {@link ClusterListener}. Events about placement operations, members and
- * settings are delivered on every node.
+ * An event in the cluster, as delivered to a {@link ClusterListener}. Every node delivers the events about members,
+ * settings and placement operations (such as shard splits and replica moves).
  *
  * <p>This interface is not sealed, because later releases may add kinds of events. A listener should ignore events of
  * kinds that it does not know.
@@ -21,7 +21,13 @@ public interface ClusterEvent {
     record LeaderChanged(int shard, long term, Optional<String> leader) implements ClusterEvent {}
 
     /**
-     * A shard has started serving requests or has lost its leader, or the shard's replica on the local node has failed.
+     * The state of a shard has changed. This event has three causes:
+     *
+     * <ul>
+     *   <li>The shard has started serving requests.
+     *   <li>The shard has lost its leader.
+     *   <li>The shard's replica on the local node has failed.
+     * </ul>
      *
      * @param shard the ID of the shard
      * @param state the new state
@@ -29,7 +35,8 @@ public interface ClusterEvent {
     record ShardStateChanged(int shard, ShardInfo.State state) implements ClusterEvent {}
 
     /**
-     * A node has connected to the local node. The node may be a member or a storage-less node.
+     * A node has connected to the local node. The connecting node is either a cluster member, which stores data, or a
+     * storage-less node, which only sends requests.
      *
      * @param node the name of the node
      */
@@ -51,8 +58,8 @@ public interface ClusterEvent {
     record MemberAdded(String node, String address) implements ClusterEvent {}
 
     /**
-     * A member has entered another lifecycle stage. For example, the member has become ready for replicas, has started
-     * draining, or has had its drain cancelled.
+     * A cluster member has entered another stage of its lifecycle. For example, the member has become ready to receive
+     * replicas. Other examples are the start and the cancellation of a drain, which moves all replicas off the member.
      *
      * @param node the name of the node
      * @param before the previous stage

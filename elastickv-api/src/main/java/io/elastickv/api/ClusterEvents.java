@@ -35,7 +35,13 @@ public interface ClusterEvents {
     default void nodeLeft(String node) {}
 
     /**
-     * Called when a shard starts serving requests or loses its leader, or when its replica on the local node fails.
+     * Called when the state of a shard changes. There are three causes:
+     *
+     * <ul>
+     *   <li>The shard starts serving requests.
+     *   <li>The shard loses its leader.
+     *   <li>The shard's replica on the local node fails.
+     * </ul>
      *
      * @param shard the ID of the shard
      * @param state the new state
@@ -57,8 +63,13 @@ public interface ClusterEvents {
     default void operationEnded(OperationInfo operation) {}
 
     /**
-     * Called on every node when the cluster's members or settings change. This happens when a node joins, starts
-     * draining, has its drain cancelled or is removed, and when the replication factor or the automation level changes.
+     * Called on every node when the cluster's members or settings change. The changes are:
+     *
+     * <ul>
+     *   <li>A node joins the cluster or is removed.
+     *   <li>The drain of a node (moving all its replicas to other nodes) starts or is cancelled.
+     *   <li>The replication factor or the automation level changes.
+     * </ul>
      *
      * @param what a human-readable description of the change
      */

@@ -7,8 +7,9 @@ import java.util.Optional;
 /**
  * An immutable description of the cluster as one node saw it, returned by {@link ClusterView#status}.
  *
- * <p>This type and its nested types are interfaces so that later releases can add methods. Adding a component to a
- * record would break programs that construct or deconstruct the record.
+ * <p>{@code ClusterStatus} and its nested types are interfaces rather than records, so that later releases can add
+ * information. A record could not grow in this way, because a new component would break programs that construct or
+ * deconstruct the record.
  */
 public interface ClusterStatus {
 
@@ -64,7 +65,7 @@ public interface ClusterStatus {
         String address();
 
         /**
-         * Returns whether the node is a member, which is a node that stores data.
+         * Returns whether the node is a member of the cluster. Only nodes that store data count as members.
          *
          * @return {@code true} for a member, or {@code false} for a storage-less node
          */

@@ -122,10 +122,11 @@ public interface ClusterView {
      * Checks whether a node has caught up with its shards and whether the node can be stopped safely. This method
      * queries the leaders of all shards, which rarely takes longer than one heartbeat interval.
      *
-     * <p>If the state of a shard cannot be determined within the timeout, {@link Readiness#isReady} and
-     * {@link Readiness#mayStop} are both false. There is one exception, which applies when a node checks itself. If the
-     * node had caught up with a shard at the previous check and the shard's leader does not respond now,
-     * {@code isReady} still counts the node as caught up with that shard.
+     * <p>If the state of any shard cannot be determined within the timeout, {@link Readiness#isReady} and
+     * {@link Readiness#mayStop} are normally both false.
+     *
+     * <p>A node that checks its own readiness is more tolerant of a shard leader that does not respond. If the node had
+     * caught up with that shard at the previous check, {@code isReady} assumes that the node is still caught up.
      *
      * <p>For a rolling restart, stop a node when {@link Readiness#mayStop} is true. Move on to the next node when the
      * restarted node's {@link Readiness#isReady} is true. This procedure loses no data, even if every node restarts
@@ -145,14 +146,16 @@ public interface ClusterView {
      * Finds the shards that cannot elect a leader because a majority of their replicas is permanently lost. This method
      * changes nothing and is the dry run of {@link ClusterAdmin#goOnWithout}.
      *
-     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
-     *     empty directory may be omitted
+     * @param lostNodes the names of the nodes whose data is permanently lost. You may omit a node that has already
+     *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards, each with its most up-to-date surviving replica
-     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
-     *     node or to any member that is not named; or if all members are named
-     * @throws UnavailableException if a member that is not named does not answer or finish starting in time, because
-     *     that member may still have the data
+     * @throws InvalidRequestException if {@code lostNodes} is wrong in one of three ways. First, the set names a node
+     *     that is not a cluster member. Second, the set names all members. Third, the set names a node that is
+     *     evidently not lost: the node still has its data, and is connected to the local node or to a surviving member.
+     * @throws UnavailableException if a member that is not in {@code lostNodes} is silent or still starting when the
+     *     timeout expires. That member may still have the data, so this method cannot tell which shards have lost their
+     *     majority.
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
@@ -160,8 +163,8 @@ public interface ClusterView {
     }
 
     /**
-     * Returns the load of all nodes and shards. This method queries the leader of the catalog, to which every node
-     * reports its load once per second.
+     * Returns the load of all nodes and shards. Every node reports its load once per second to the leader of the
+     * catalog, the Raft group that stores the cluster's metadata. This method queries that leader.
      *
      * @param timeout the maximum time to wait
      * @return the load figures
@@ -171,7 +174,7 @@ public interface ClusterView {
 
     /**
      * Returns the number of reads and writes per second for each slot, averaged over about three seconds. This method
-     * queries the leader of the catalog.
+     * queries the leader of the catalog, the Raft group that stores the cluster's metadata.
      *
      * @param timeout the maximum time to wait
      * @return an array of length {@link KeySlot#COUNT} that is indexed by slot and that the caller may modify
@@ -180,15 +183,17 @@ public interface ClusterView {
     double[] slotLoads(Duration timeout);
 
     /**
-     * Returns the placement operations that are in progress, and up to 200 of the most recently ended operations.
+     * Returns the running placement operations, such as shard splits and replica moves. The list also contains up to
+     * 200 of the operations that ended most recently.
      *
      * @return the operations, ordered by ID
      */
     List<OperationInfo> operations();
 
     /**
-     * Returns the placement operations that the cluster would start at this time, with their reasons. This method
-     * queries the leader of the catalog and changes nothing.
+     * Returns the placement operations, such as shard splits and replica moves, that the cluster would start now. Each
+     * operation comes with its reason. This method changes nothing. It only queries the leader of the catalog, the Raft
+     * group that stores the cluster's metadata.
      *
      * @param timeout the maximum time to wait
      * @return the plan
@@ -204,8 +209,8 @@ public interface ClusterView {
     Automation automation();
 
     /**
-     * Returns the number of replicas that each shard should have. Shards have fewer replicas while the cluster has
-     * fewer data nodes than this number.
+     * Returns the number of replicas that each shard should have. If the cluster has too few data nodes for that many
+     * replicas, the shards have fewer replicas.
      *
      * @return the replication factor, or 0 if the cluster has not formed yet
      */
@@ -218,8 +223,8 @@ public interface ClusterView {
      *
      * @param name the name of the attribute, at most 256 characters
      * @param value the value of the attribute, at most 256 characters
-     * @throws InvalidRequestException if the name or the value is too long, or the node would have more than 64
-     *     attributes
+     * @throws InvalidRequestException if the name is too long, the value is too long, or the node would have more than
+     *     64 attributes
      */
     void setAttribute(String name, String value);
 
@@ -270,8 +275,8 @@ public interface ClusterView {
      * @param shardId the ID of the shard
      * @param node the name of the node that should store the new replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the shard does not exist, the node is not a member that stores data, or the
-     *     node already has a replica of the shard
+     * @throws InvalidRequestException if the replica cannot be added, for one of three reasons. The shard does not
+     *     exist. The node is not a cluster member that stores data. The node already has a replica of the shard.
      * @throws UnavailableException if the change did not complete in time; the message states what is missing
      * @deprecated Use {@link ClusterAdmin#addReplica} instead.
      */
@@ -321,8 +326,9 @@ public interface ClusterView {
      *
      * @param node the name of the node to drain
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the node is not a member that stores data, there are too few other nodes to
-     *     take its replicas, or the automation level is {@link Automation#OFF}
+     * @throws InvalidRequestException if the node cannot be drained, for one of three reasons. The node is not a
+     *     cluster member that stores data. Too few other nodes exist to take over the node's replicas. The automation
+     *     level is {@link Automation#OFF}.
      * @throws UnavailableException if the node was not drained in time; the message states what remains on the node
      * @deprecated Use {@link ClusterAdmin#drainNode} instead.
      */
@@ -358,7 +364,7 @@ public interface ClusterView {
     int splitShard(int shardId, int firstSlot, Duration timeout);
 
     /**
-     * Merges a shard with the shard that owns the slots directly after its own.
+     * Merges two shards that own adjacent slots: the given shard and the shard that directly follows it in slot order.
      *
      * @param leftShardId the ID of the shard with the lower slots
      * @param timeout the maximum time to wait
@@ -376,8 +382,9 @@ public interface ClusterView {
      * @param from the name of the node that has the replica
      * @param to the name of the node that should receive the replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the shard does not exist, {@code from} has no replica of the shard, {@code to}
-     *     already has a replica of the shard, or {@code to} is not a member that stores data
+     * @throws InvalidRequestException if the replica cannot be moved, for one of four reasons. The shard does not
+     *     exist. The node {@code from} has no replica of the shard. The node {@code to} already has a replica of the
+     *     shard. The node {@code to} is not a cluster member that stores data.
      * @throws UnavailableException if the move did not complete in time; the message states what is missing
      * @deprecated Use {@link ClusterAdmin#moveReplica} instead.
      */
@@ -387,14 +394,15 @@ public interface ClusterView {
     /**
      * Forces shards that have permanently lost a majority of their replicas to resume service.
      *
-     * @param lostNodes the names of the nodes whose data is permanently lost; nodes that have already restarted with an
-     *     empty directory may be omitted
+     * @param lostNodes the names of the nodes whose data is permanently lost. You may omit a node that has already
+     *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException if a named node is not a member, or still has its data and is connected to this
-     *     node or to any member that is not named; or if all members are named
-     * @throws UnavailableException if a member that is not named did not answer or finish starting in time, or the
-     *     shards did not elect leaders in time
+     * @throws InvalidRequestException if {@code lostNodes} is wrong in one of three ways. First, the set names a node
+     *     that is not a cluster member. Second, the set names all members. Third, the set names a node that is
+     *     evidently not lost: the node still has its data, and is connected to the local node or to a surviving member.
+     * @throws UnavailableException if the timeout expired first. Every member that is not in {@code lostNodes} must
+     *     finish starting and answer within the timeout. The shards must also elect their leaders within the timeout.
      * @deprecated Use {@link ClusterAdmin#goOnWithout} instead.
      */
     @Deprecated

@@ -1,8 +1,8 @@
 package io.elastickv.api;
 
 /**
- * Converts objects to bytes and back. A {@link DistributedMap} uses one codec for its keys and another for its values.
- * {@link Codecs} provides the common codecs and creates a codec from two functions:
+ * Converts objects to bytes and back. A {@link DistributedMap} uses a key codec and a value codec. The class
+ * {@link Codecs} provides the common codecs, and can also create a codec from two functions:
  *
  * <pre>{@code
  * Codec<UUID> ids = Codecs.of("UUID", id -> Bytes.utf8(id.toString()), bytes -> UUID.fromString(bytes.toUtf8()));
@@ -24,9 +24,11 @@ public interface Codec<T> {
     Bytes encode(T value);
 
     /**
-     * Encodes an object that is used as a key. The bytes must be the same as those of {@link #encode}, which the
-     * default implementation calls. A codec overrides this method to check keys differently from values, for example to
-     * warn about an accidental {@linkplain KeySlot hash tag}.
+     * Encodes an object that is used as a key. The result must equal the result of {@link #encode}, and the default
+     * implementation simply calls {@code encode}.
+     *
+     * <p>Override this method to apply different checks to keys than to values. For example, a codec can warn if braces
+     * in a key form a {@linkplain KeySlot hash tag} by accident.
      *
      * @param key the key to encode
      * @return the bytes of the key
@@ -56,14 +58,16 @@ public interface Codec<T> {
     }
 
     /**
-     * Encodes the first components of a composite key. The bytes of a key start with the result if, and only if, the
-     * key starts with these components. The codecs of {@link OrderedCodecs#record(Class) records} and
-     * {@link OrderedCodecs#tuple tuples} implement this method.
+     * Encodes the first components of a composite key, for use as a search prefix. A key that starts with these
+     * components has an encoding that starts with the returned bytes. The encoding of any other key does not. The
+     * codecs of {@link OrderedCodecs#record(Class) records} and {@link OrderedCodecs#tuple tuples} implement this
+     * method.
      *
      * @param components the values of the first components, in order
      * @return the common prefix of all keys that start with these components
      * @throws IllegalArgumentException if there are too many components, or a component has the wrong type
-     * @throws UnsupportedOperationException if the keys of this codec have no components, which is the default
+     * @throws UnsupportedOperationException if the keys of this codec do not consist of components; the default
+     *     implementation always throws this exception
      */
     default Bytes encodePrefix(Object... components) {
         throw new UnsupportedOperationException("The codec for " + typeName()
@@ -72,9 +76,12 @@ public interface Codec<T> {
     }
 
     /**
-     * Encodes the beginning of a string or byte key, for {@link KeyRange#startingWith}. The bytes of a key start with
-     * the result if, and only if, the key starts with {@code start}. The default implementation calls {@link #encode}.
-     * A codec that marks the end of a key, for example with a terminator, overrides this method to omit the mark.
+     * Encodes the beginning of a string key or byte key, for use as a search prefix in {@link KeyRange#startingWith}. A
+     * key that starts with {@code start} has an encoding that starts with the returned bytes. The encoding of any other
+     * key does not.
+     *
+     * <p>The default implementation calls {@link #encode}. If {@code encode} appends an end marker, such as a
+     * terminator byte, override this method to omit the marker.
      *
      * @param start the beginning of a key
      * @return the common prefix of all keys that begin with {@code start}

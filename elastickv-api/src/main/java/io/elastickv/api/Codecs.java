@@ -29,8 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec that {@link #jsonKey} wraps. Unlike the result of {@link #codec}, this codec does not
-         * have to find keys that were stored before {@code jsonKey} existed.
+         * Creates the JSON codec that {@link #jsonKey} uses for keys. This codec may encode a key differently from the
+         * codec that {@link #codec} returns. Only that other codec must still find the keys that were stored before
+         * {@code jsonKey} existed.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys
@@ -74,12 +75,13 @@ public final class Codecs {
     }
 
     /**
-     * Returns a codec that stores records and beans as JSON. The classes need no annotations. The codec reads each
-     * encoded value back, and throws {@link IllegalArgumentException} if the value is unreadable or has lost data.
+     * Returns a codec that stores records and beans as JSON. The classes need no annotations. After encoding a value,
+     * the codec decodes the JSON again as a check. If decoding fails or data has been lost, the codec throws
+     * {@link IllegalArgumentException}.
      *
-     * <p>For the keys of a new map, use {@link #jsonKey} instead of {@code json}. If a key contains braces, only the
-     * text in the first pair (the {@linkplain KeySlot hash tag}) determines its slot. With {@code json}, keys that
-     * contain a nested object can therefore all end up in one slot.
+     * <p>For the keys of a new map, use {@link #jsonKey} instead of {@code json}. The reason is that JSON contains
+     * braces. In a key with braces, only the text up to the first closing brace (the {@linkplain KeySlot hash tag})
+     * determines the slot. With {@code json}, keys that contain a nested object can therefore all end up in one slot.
      *
      * @param <T> the type of the objects
      * @param type the class of the objects
@@ -99,8 +101,8 @@ public final class Codecs {
 
     /**
      * Returns a JSON codec for keys that spreads the keys over all slots. The codec works like
-     * {@code withoutHashTag(json(type))}, but also applies the annotations of Jackson 3 to keys. The codec does not
-     * find keys that were written with {@link #json}.
+     * {@code withoutHashTag(json(type))}, with one difference: this codec applies Jackson 3 annotations when it encodes
+     * a key. Entries whose keys were written with {@link #json} cannot be found with this codec.
      *
      * @param <T> the type of the keys
      * @param type the class of the keys
@@ -112,9 +114,11 @@ public final class Codecs {
     }
 
     /**
-     * Returns a codec for keys whose slot depends on the whole key, even if the encoded key contains braces. Normally,
-     * only the text in a key's first pair of braces, the {@linkplain KeySlot hash tag}, determines the slot. An empty
-     * pair disables that rule, so the returned codec writes <code>{}</code> before the bytes of {@code codec}.
+     * Returns a key codec under which the whole key determines the slot, even if the encoded key contains braces.
+     *
+     * <p>Normally, only the text in a key's first pair of braces, the {@linkplain KeySlot hash tag}, determines the
+     * slot. If that first pair is empty, the whole key counts instead. The returned codec therefore writes
+     * <code>{}</code> in front of the bytes of {@code codec}.
      *
      * <p>Because of the <code>{}</code> prefix, keys that were written with {@code codec} alone cannot be found with
      * the returned codec. The returned codec {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.

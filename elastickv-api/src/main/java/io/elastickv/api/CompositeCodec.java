@@ -144,7 +144,7 @@ final class CompositeCodec<T> extends OrderedCodec<T> {
         Objects.requireNonNull(
                 value, () -> describe(component) + " is null. The components of an ordered key must not be null.");
         OrderedCodec<Object> codec = (OrderedCodec<Object>) component.codec();
-        // A literal such as 42 is boxed as an Integer, even where the caller means a long.
+        // Java boxes a literal such as 42 as an Integer, even if the caller passes the literal for a long component.
         Object widened = codec.valueClass == Long.class && value instanceof Integer n ? (Object) n.longValue() : value;
         if (!codec.valueClass.isInstance(widened)) {
             throw new IllegalArgumentException(describe(component) + " must have the type " + codec.typeName()
@@ -191,7 +191,10 @@ final class CompositeCodec<T> extends OrderedCodec<T> {
         V run() throws ReflectiveOperationException;
     }
 
-    /** Runs a reflective call, and passes on what the record's own code throws. */
+    /**
+     * Runs a reflective call to a record's constructor or accessor, and rethrows any exception from the record's own
+     * code.
+     */
     private static <V> V call(ReflectiveCall<V> call) {
         try {
             return call.run();

@@ -86,8 +86,9 @@ public sealed interface Condition {
     }
 
     /**
-     * Returns a condition that holds if neither the value nor the expiry of the key has changed since a read.
-     * {@link #versionIs} does not detect a change to only the expiry, because such a change keeps the version.
+     * Returns a condition that holds if both the value and the expiry of the key are unchanged since the given read.
+     * This condition is stricter than {@link #versionIs}. Changing only the expiry keeps the version, so
+     * {@code versionIs} does not detect that change.
      *
      * @param seen the result of the earlier read
      * @return the condition

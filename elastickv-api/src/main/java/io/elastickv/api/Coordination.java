@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Provides cluster-wide locks, semaphores, latches, leader elections and ephemeral entries. Obtain an instance from
- * {@link ElastickvNode#coordination()}. Implementations are thread-safe.
+ * Provides cluster-wide locks, semaphores, latches, leader elections and ephemeral entries (values that are deleted
+ * when their node stops). Obtain an instance from {@link ElastickvNode#coordination()}. Implementations are
+ * thread-safe.
  *
  * <pre>{@code
  * try (Grant grant = node.coordination().mutex("report").acquire()) {
@@ -19,13 +20,15 @@ import java.util.function.Consumer;
  * }
  * }</pre>
  *
- * <p>These objects are identified by name and do not have to be created first. A name has 1 to 1,024 bytes in UTF-8.
- * Locks, semaphores and elections share one namespace, and latches have their own.
+ * <p>Locks, semaphores, elections and latches are identified by name and do not have to be created first. A name has 1
+ * to 1,024 bytes in UTF-8. Locks, semaphores and elections share one namespace. Latches have a separate namespace.
  *
- * <p>A node holds its locks, permits and leaderships under a lease, which the node renews automatically. When the node
- * is closed, everything that it holds is released, and its waiting requests are withdrawn. If the node crashes or is
- * cut off from the cluster, the same happens when the lease expires. A holder can therefore lose a lock without
- * noticing in time; use a fencing token ({@link Fence}) to reject the writes of such a former holder.
+ * <p>A node holds its locks, permits and leaderships under a lease, which the node renews automatically. Closing the
+ * node releases all of them and withdraws the node's waiting requests. If the node crashes or is cut off from the
+ * cluster, the release and the withdrawal happen when the lease expires.
+ *
+ * <p>Because a lease can expire, a holder can lose a lock and keep working without noticing the loss. Use a fencing
+ * token ({@link Fence}) to reject the writes of such a former holder.
  */
 public interface Coordination {
     /**
@@ -60,8 +63,8 @@ public interface Coordination {
     FencedReadWriteLock readWriteLock(String name);
 
     /**
-     * Returns the {@link #lock} with the given name as a semaphore that has one permit. In this form, the lock is not
-     * reentrant, and any thread may release the lock by closing the {@link Grant}.
+     * Returns a view of the named {@link #lock} as a semaphore with one permit. Unlike the lock, the semaphore is not
+     * reentrant and does not belong to a thread. Any thread may release the permit by closing the {@link Grant}.
      *
      * @param name the name of the lock
      * @return a semaphore with one permit
@@ -113,23 +116,25 @@ public interface Coordination {
     Optional<String> holder(String name);
 
     /**
-     * Enters this node as a candidate that publishes a value, such as its address, while it leads. Other nodes read the
-     * value with {@link #leader} or {@link #observe}. During a rolling upgrade from a release without this method, a
-     * candidate with a non-empty value starts to campaign when the upgrade is complete.
+     * Enters this node as a candidate in a leader election, with a value such as the node's address. While this node is
+     * the leader, other nodes can read the value with {@link #leader} or {@link #observe}.
+     *
+     * <p>Older releases do not support candidates with a value. During a rolling upgrade from such a release, a
+     * candidate with a non-empty value enters the election only after the upgrade is complete.
      *
      * @param name the name of the election
      * @param value the value, which has at most 4,096 bytes
      * @param listener is notified when this node gains or loses the leadership
      * @return the candidacy, which the caller closes to withdraw from the election
-     * @throws InvalidRequestException if the name is empty or too long, or if the value is too long
+     * @throws InvalidRequestException if the name is empty, the name is too long, or the value is too long
      */
     default Election elect(String name, Bytes value, Election.Listener listener) {
         throw new UnsupportedOperationException("this implementation does not support elections with values");
     }
 
     /**
-     * Returns the leader of an election with its fence and its value. For a lock or semaphore, this method returns the
-     * holder that was granted first.
+     * Returns the leader of an election, together with the leader's fencing token and published value. If the name
+     * belongs to a lock or semaphore, this method returns the current holder that acquired it first.
      *
      * @param name the name of the election
      * @return the leader, or an empty optional if there is no leader
@@ -142,10 +147,12 @@ public interface Coordination {
     }
 
     /**
-     * Follows the {@link #leader} of an election without becoming a candidate. The listener first receives the current
-     * leader, and then each change. If the leader changes several times in quick succession, the listener may receive
-     * only the latest leader. The listener is called on the node's threads, and never concurrently. An exception from
-     * the listener is logged. The observation continues after outages, until it is closed or the node stops.
+     * Reports the {@link #leader} of an election to a listener, without making this node a candidate. The listener
+     * first receives the current leader, and then each new leader. If the leader changes several times in quick
+     * succession, the listener may receive only the latest leader.
+     *
+     * <p>The listener is called on the node's threads, one call at a time. An exception from the listener is logged.
+     * The listener stays registered through outages, until you close the registration or the node stops.
      *
      * @param name the name of the election
      * @param listener receives the leader, or an empty optional if there is no leader
@@ -157,16 +164,17 @@ public interface Coordination {
     }
 
     /**
-     * Writes a value that exists only for as long as this node renews its lease. The value replaces any current value
-     * of the key. A backup does not contain ephemeral values.
+     * Writes an ephemeral value, which the cluster deletes when this node stops renewing its lease, for example after a
+     * crash. The value replaces any current value of the key. A backup does not contain ephemeral values.
      *
      * @param key the key
      * @param value the value
-     * @return the entry, which the caller closes to delete the value before the node closes
+     * @return a handle to the written value; close the handle to delete the value while the node is still running
      * @throws InvalidRequestException if the key or the value exceeds its limit
      * @throws NotAppliedException if the value was not written, for example because some nodes run a release without
      *     this method
-     * @throws OutcomeUnknownException if the value may have been written, in which case the node deletes the value
+     * @throws OutcomeUnknownException if it is unknown whether the value was written. If the value was written, the
+     *     node deletes the value.
      */
     default EphemeralEntry putEphemeral(Bytes key, Bytes value) {
         throw new UnsupportedOperationException("this implementation does not support putEphemeral");

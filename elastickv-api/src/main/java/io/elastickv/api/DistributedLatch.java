@@ -39,6 +39,6 @@ public interface DistributedLatch {
      */
     boolean await(Duration wait) throws InterruptedException;
 
-    /** Resets the latch to its initial count by deleting its stored state. */
+    /** Resets the latch to the initial count by deleting the count that is stored in the cluster. */
     void reset();
 }

@@ -58,8 +58,9 @@ public interface DistributedMap<K, V> {
     /**
      * Returns a view of this map that sets the given expiry on every entry that it writes.
      *
-     * <p>Without this setting, {@link #put}, {@link #putAll} and {@link #getAndPut} remove an entry's expiry, while
-     * {@link #compareAndSet}, {@link #compute} and {@link #merge} keep the expiry.
+     * <p>In a map without {@code withExpiry}, the effect of a write on an entry's existing expiry depends on the
+     * method. {@link #put}, {@link #putAll} and {@link #getAndPut} remove the expiry. {@link #compareAndSet},
+     * {@link #compute} and {@link #merge} keep the expiry.
      *
      * @param expiry the expiry for all writes through the view
      * @return a view with the given expiry
@@ -69,9 +70,10 @@ public interface DistributedMap<K, V> {
     /**
      * Returns a view of this map that limits the number of entries, for use as a cache.
      *
-     * <p>When writes through the view make the map larger than the limit, entries are evicted in the background until
-     * the map is at 90 % of the limit. Eviction removes approximately the least recently written entries. The map can
-     * exceed the limit temporarily, and writers that outpace eviction are slowed down.
+     * <p>When writes through the view make the map exceed the limit, entries are evicted in the background. Eviction
+     * removes approximately the least recently written entries, until the map is at 90 % of the limit. The map can
+     * therefore exceed the limit temporarily. If writers add entries faster than eviction removes entries, the writers
+     * are slowed down.
      *
      * @param entries the maximum number of entries
      * @return a view with the given limit
@@ -205,16 +207,17 @@ public interface DistributedMap<K, V> {
     /**
      * Atomically replaces the value of a key with the result of a function.
      *
-     * <p>The function runs in this process. If another operation changes the entry before the function's result is
-     * stored, the function runs again, so it must not have side effects. Only one of the function's results is stored,
-     * and that result is stored only once.
+     * <p>The function runs in the calling process and must not have side effects, because the function may run several
+     * times. If another operation changes the entry before the function's result is stored, the function runs again.
+     * Only one result is stored, and only once.
      *
-     * <p>Once a concurrent change of the key has forced the function to run again, this node queues its {@code compute}
-     * calls for that key and runs them one at a time. This keeps the calls from forcing each other to run again.
+     * <p>Concurrent {@code compute} calls for one key could keep forcing each other to run again. To prevent that, the
+     * node reacts to the first conflict on a key. The node then queues its {@code compute} calls for that key and runs
+     * one call at a time.
      *
      * @param key the key to update
-     * @param function receives the key and the current value, which is null if there is no entry; returns the new
-     *     value, or null to remove the entry
+     * @param function a function that computes the new value from the key and the current value. The current value is
+     *     null if there is no entry. The function returns null to remove the entry.
      * @return the new value, or an empty optional if the function returned null
      * @throws OverloadedException if the computation waited in the queue until its timeout
      */
@@ -235,7 +238,8 @@ public interface DistributedMap<K, V> {
      * function may run several times and must not have side effects.
      *
      * @param key the key to update
-     * @param value the value to store if there is no entry, or else to combine with the existing value
+     * @param value the value to store if there is no entry. If there is an entry, this value is combined with the
+     *     entry's value.
      * @param function receives the existing value and {@code value}; returns the new value, or null to remove the entry
      * @return the new value, or an empty optional if the entry was removed
      * @throws OverloadedException if contention on the key prevented the update within the timeout
@@ -323,8 +327,9 @@ public interface DistributedMap<K, V> {
     Watch<K, V> watch(K key);
 
     /**
-     * Creates a near cache, which keeps entries in this process after they have been read through the cache. The cache
-     * has no staleness limit and no limit in bytes. Use {@link #nearCache} to set these limits.
+     * Creates a near cache, which is a local cache in front of this map. The cache keeps each entry that is read
+     * through the cache in this process. Only the number of entries is limited. To also limit the size in bytes, or how
+     * outdated a value may be, use {@link #nearCache}.
      *
      * @param maxEntries the maximum number of entries to keep
      * @return the near cache, which the caller must close
@@ -333,8 +338,9 @@ public interface DistributedMap<K, V> {
     NearCache<K, V> cached(int maxEntries);
 
     /**
-     * Creates a near cache with the given options. This method never blocks. The cache registers its watch in the
-     * background, and passes every read to the map until the watch is registered.
+     * Creates a near cache, which is a local cache in front of this map, with the given options. This method never
+     * blocks. In the background, the cache subscribes to the changes of the map. Until that subscription is active, the
+     * cache passes every read to the map.
      *
      * @param options the limits of the cache
      * @return the near cache, which the caller must close

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * <p>A request for permits first joins a queue that is stored in the cluster. If the request cannot join the queue
- * within the node's request timeout, the acquiring method throws {@link NotAppliedException}. After joining the queue,
- * the request keeps waiting even while the cluster is unavailable.
+ * <p>A request for permits first joins a queue that is stored in the cluster. The node's request timeout applies only
+ * to this first step. If the timeout expires before the request is queued, the acquiring method throws
+ * {@link NotAppliedException}. Once queued, the request keeps waiting, even while the cluster is unavailable.
  */
 public interface DistributedSemaphore {
     /**
@@ -76,9 +76,11 @@ public interface DistributedSemaphore {
     }
 
     /**
-     * Like {@link #acquire(int)}, but does not block. The request needs no thread while it waits. If the caller cancels
-     * or completes the returned future, for example with {@link CompletableFuture#orTimeout}, the request leaves the
-     * queue. Cancelling a stage that was derived from the returned future has no such effect.
+     * Like {@link #acquire(int)}, but does not block. The request needs no thread while it waits.
+     *
+     * <p>To withdraw a waiting request, cancel or complete the returned future, for example with
+     * {@link CompletableFuture#orTimeout}. Use the returned future itself: cancelling a stage that was derived from the
+     * future does not withdraw the request.
      *
      * @param permits the number of permits to acquire
      * @return a future of the grant, which the caller closes to release the permits

@@ -14,8 +14,9 @@ import java.time.Duration;
  * }
  * }</pre>
  *
- * <p>Some methods have a default implementation that throws {@link UnsupportedOperationException}, so that
- * implementations written for an earlier release still compile. The nodes that the library creates support all methods.
+ * <p>Some methods of this interface have a default implementation that throws {@link UnsupportedOperationException}.
+ * These defaults exist only so that implementations written for an earlier release still compile. The nodes that this
+ * library creates support all methods.
  */
 public interface ElastickvNode extends AutoCloseable {
 
@@ -59,8 +60,8 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
-     * Returns the map with the given name as a map whose keys consist of a partition key and a sort key. As with
-     * {@link #map}, the map does not have to be created first. See {@link PartitionedMap} for an example.
+     * Returns the named map as a {@link PartitionedMap}, in which each key consists of a partition key and a sort key.
+     * As with {@link #map}, the map does not have to be created first. See {@link PartitionedMap} for an example.
      *
      * @param <P> the type of the partition keys
      * @param <S> the type of the sort keys
@@ -70,7 +71,8 @@ public interface ElastickvNode extends AutoCloseable {
      * @param sortKeys the codec for sort keys, which must {@linkplain Codec#preservesOrder preserve order}
      * @param values the codec that converts values to and from bytes
      * @return the map
-     * @throws InvalidRequestException if the name is empty or too long, or {@code sortKeys} does not preserve order
+     * @throws InvalidRequestException if the name is empty, the name is too long, or {@code sortKeys} does not preserve
+     *     order
      */
     default <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
@@ -88,9 +90,11 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
-     * Returns a watch for changes to all keys that start with a prefix. The watch sometimes has to deliver the current
-     * values of all those keys, for example when a subscriber needs changes that the store no longer keeps. Each such
-     * delivery scans the whole store.
+     * Returns a watch for changes to all keys that start with a prefix.
+     *
+     * <p>A prefix watch is expensive whenever it has to deliver the current values of all matching keys, because it
+     * then scans the whole store. That happens, for example, when a subscriber has fallen so far behind that the store
+     * no longer keeps the missed changes.
      *
      * @param prefix the prefix of the keys to watch
      * @return the watch
@@ -183,8 +187,13 @@ public interface ElastickvNode extends AutoCloseable {
     void awaitReady(Duration timeout);
 
     /**
-     * Stops this node. The node transfers the leadership of its shards to other nodes, fails its pending operations,
-     * disconnects from the cluster, and releases its threads, files and ports. Closing a node again has no effect.
+     * Stops this node. Closing a node again has no effect. Stopping has these effects:
+     *
+     * <ul>
+     *   <li>Other nodes take over the leadership of the shards that this node leads.
+     *   <li>The pending operations of this node fail.
+     *   <li>The node disconnects from the cluster, and releases its threads, files and ports.
+     * </ul>
      */
     @Override
     void close();

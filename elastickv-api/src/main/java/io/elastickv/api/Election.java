@@ -4,8 +4,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * This node's candidacy in a leader election, as returned by {@link Coordination#elect}. If the node loses the
- * leadership, the node becomes a candidate again until the election is closed. Implementations are thread-safe.
+ * This node's candidacy in a leader election, as returned by {@link Coordination#elect}. The candidacy lasts until you
+ * close this object. If the node loses the leadership before then, the node automatically becomes a candidate again.
+ * Implementations are thread-safe.
  *
  * <pre>{@code
  * Election election = node.coordination().elect("scheduler", new Election.Listener() {
@@ -21,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Election extends AutoCloseable {
     /**
-     * Receives changes of this node's leadership. The two methods are called alternately on the node's threads, and
-     * never concurrently. If a method throws an exception, the node gives up the leadership.
+     * Is notified when this node gains or loses the leadership. Calls of {@code elected} and {@code deposed} alternate.
+     * The calls run on the node's threads, one at a time. If a call throws an exception, the node gives up the
+     * leadership.
      */
     @FunctionalInterface
     interface Listener {
@@ -35,8 +37,8 @@ public interface Election extends AutoCloseable {
         void elected(Fence fence);
 
         /**
-         * Called when this node stops being the leader. If the reason is that the election was closed, the next leader
-         * is elected only after this method has returned.
+         * Called when this node stops being the leader. If this node stops leading because its {@code Election} was
+         * closed, the next leader is elected only after this method has returned.
          */
         default void deposed() {}
     }

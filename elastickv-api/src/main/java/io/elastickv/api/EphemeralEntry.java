@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
  *         node.coordination().putEphemeral(Bytes.utf8("workers/" + node.name()), Bytes.utf8("10.0.0.7:8080"));
  * }</pre>
  *
- * <p>The key is an ordinary key that any node can read, watch, replace or delete. Only the written value is ephemeral.
- * A value that is written to the key later is never deleted on behalf of this entry.
+ * <p>The key of an ephemeral entry is an ordinary key that any node can read, watch, replace or delete. Only the value
+ * that {@code putEphemeral} wrote is deleted automatically. If that value is later overwritten, the new value stays
+ * when the entry ends.
  */
 public interface EphemeralEntry extends AutoCloseable {
     /**
@@ -23,9 +24,15 @@ public interface EphemeralEntry extends AutoCloseable {
     Bytes key();
 
     /**
-     * Returns a future that signals the end of this entry. An entry ends when it is closed, when its lease is not
-     * renewed in time, or when its node stops. An entry also ends at the first renewal after its value has been
-     * replaced or deleted. The node does not write an ended entry again.
+     * Returns a future that completes when this entry ends. The node never writes an ended entry again. An entry ends
+     * in these cases:
+     *
+     * <ul>
+     *   <li>The entry is closed.
+     *   <li>The entry's lease is not renewed in time.
+     *   <li>The node that wrote the entry stops.
+     *   <li>The entry's value is replaced or deleted. The node notices this case at the next renewal of the lease.
+     * </ul>
      *
      * @return a future that completes when the entry has ended
      */
@@ -39,9 +46,9 @@ public interface EphemeralEntry extends AutoCloseable {
     CompletableFuture<Void> closeAsync();
 
     /**
-     * Deletes the key if the key still has this entry's value. This method never throws an exception. If the cluster
-     * cannot be reached or a transaction has locked the key, the key is deleted later. Closing an entry again has no
-     * effect.
+     * Deletes the key if the key still has this entry's value. This method never throws an exception. The deletion is
+     * postponed while the cluster is unreachable, and while a transaction has locked the key. Closing an entry again
+     * has no effect.
      */
     @Override
     void close();

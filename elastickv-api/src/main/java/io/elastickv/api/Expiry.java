@@ -12,9 +12,9 @@ import java.util.Objects;
  * node.store().put(Bytes.utf8("session:17"), Bytes.utf8("ann"), PutOptions.defaults().expiry(halfAnHour));
  * }</pre>
  *
- * <p>Expiry times have millisecond resolution. They are compared with the clock of the shard's leader. The shard
- * records that clock's time in its replicated log and never lets the time go backwards, so a key that has been observed
- * as expired never reappears.
+ * <p>Expiry times have millisecond resolution and are compared with the clock of the shard's leader. The shard records
+ * the leader's time in the replicated log, and never lets the recorded time go backwards. Once a key has been seen as
+ * expired, the key therefore never reappears.
  */
 public sealed interface Expiry {
 

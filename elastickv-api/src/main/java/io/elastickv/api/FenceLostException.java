@@ -1,8 +1,9 @@
 package io.elastickv.api;
 
 /**
- * Thrown when a transaction requires a {@link Fence} whose grant has ended. The transaction had no effect. Acquire the
- * lock again before repeating the transaction.
+ * Thrown when a transaction requires a lock, permit or leadership that is no longer held. A transaction states that
+ * requirement with a {@link Fence}. The transaction had no effect. Acquire the lock again before repeating the
+ * transaction.
  *
  * <p>For compatibility with earlier releases, {@link #reason()} returns {@link Reason#INVALID_ARGUMENT}.
  */

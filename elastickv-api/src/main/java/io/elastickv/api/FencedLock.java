@@ -16,9 +16,11 @@ import java.util.concurrent.locks.Lock;
  * }
  * }</pre>
  *
- * <p>The lock is held under a lease that the node renews. If the lease expires, another thread may acquire the lock.
- * The former holder then gets an {@link IllegalMonitorStateException} from a reentrant attempt to lock and from its
- * final {@link #unlock}.
+ * <p>The lock is held under a lease that the node renews. If the lease expires, the holding thread loses the lock, and
+ * another thread may acquire the lock.
+ *
+ * <p>A thread that has lost the lock gets an {@link IllegalMonitorStateException} from two calls: a reentrant attempt
+ * to lock again, and the thread's outermost {@link #unlock}.
  *
  * <p>If the cluster is unavailable, acquiring the lock waits or fails as described in {@link DistributedSemaphore}.
  * {@link #newCondition} is not supported.

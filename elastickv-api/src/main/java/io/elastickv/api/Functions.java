@@ -5,10 +5,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Registers and calls functions that atomically read and update keys. A {@link KeyFunction} works on one key, and a
- * {@link TransactionFunction} on any keys and ranges. A function runs on the node that leads the key's shard, so the
- * value does not have to travel to the caller. Obtain an instance from {@link ElastickvNode#functions()}.
- * Implementations are thread-safe.
+ * Registers and calls functions that atomically read and update keys. Obtain an instance from
+ * {@link ElastickvNode#functions()}. Implementations are thread-safe.
+ *
+ * <p>A {@link KeyFunction} works on one key. A {@link TransactionFunction} works on any number of keys and key ranges.
+ * A function runs on the node that leads the key's shard, so the value does not have to travel to the caller.
  *
  * <pre>{@code
  * // On every node:
@@ -22,17 +23,24 @@ import java.util.concurrent.CompletableFuture;
  * Bytes result = node.functions().call("append", Bytes.utf8("log"), Bytes.utf8("a"));
  * }</pre>
  *
- * <p>The cluster replicates the changes that a function makes, not the function's code, so a function does not have to
- * be deterministic. Concurrent calls on the same key are queued and replicated together instead of competing with each
- * other. If the node that runs a call fails, the call is repeated on another node. If the first copy of the call had
- * already taken effect, the caller receives the result of that copy, provided that the result has at most 16 KiB and
- * the results of the node's concurrent calls on the key have at most 64 KiB together.
+ * <p>A function does not have to be deterministic, because the replicas receive only the function's changes and do not
+ * run the function. Concurrent calls on the same key do not conflict: the calls are queued, and their changes are
+ * replicated together.
+ *
+ * <p>If the node that runs a function call fails, the call is repeated on another node. The first attempt may already
+ * have taken effect. In that case, the caller receives the result of the first attempt, provided that two size limits
+ * are met:
+ *
+ * <ul>
+ *   <li>The result has at most 16 KiB.
+ *   <li>The results of the node's concurrent calls on the same key have at most 64 KiB together.
+ * </ul>
  */
 public interface Functions {
     /**
-     * A function that reads and updates one key. The function should be fast, because other calls on the key wait for
-     * it. The function must not have side effects, because it runs again if another kind of write changes the key
-     * concurrently.
+     * A function that reads and updates one key. The function should be fast, because other calls on the key have to
+     * wait. The function must not have side effects, because the function may run several times. The function runs
+     * again if a write that is not a function call changes the key concurrently.
      */
     @FunctionalInterface
     interface KeyFunction {
@@ -101,8 +109,8 @@ public interface Functions {
      * @param key the key to run the function on
      * @param argument the argument to pass to the function
      * @return the function's result
-     * @throws InvalidRequestException if the function is registered neither on the leader nor on this node, or the
-     *     function threw an exception
+     * @throws InvalidRequestException if the function threw an exception, or if the function is missing both on the
+     *     shard's leader and on this node
      */
     Bytes call(String name, Bytes key, Bytes argument);
 
@@ -117,8 +125,8 @@ public interface Functions {
     CompletableFuture<Bytes> callAsync(String name, Bytes key, Bytes argument);
 
     /**
-     * A function that runs as a transaction. The function should be fast, because other calls on its keys wait for it.
-     * The function must not have side effects, because it may run several times.
+     * A function that runs as a transaction. The function should be fast, because other calls on the same keys have to
+     * wait. The function may run several times, and therefore must not have side effects.
      *
      * <pre>{@code
      * // On every node:
@@ -161,10 +169,14 @@ public interface Functions {
     }
 
     /**
-     * Runs a registered transaction function as a strictly serializable transaction. Calls that have a key in common
-     * run one after the other and share commits, even if they come from different nodes. A call is fastest if all its
-     * keys are in one slot. The function may also use keys that the caller did not pass, at the cost of an additional
-     * read. The limits are those of {@link KeyValueStore#transact(java.util.Collection, java.util.function.Function)}.
+     * Runs a registered transaction function as a strictly serializable transaction. The limits of {@link
+     * KeyValueStore#transact(java.util.Collection, java.util.function.Function)} apply.
+     *
+     * <p>Function calls that have a key in common run one after the other, even if the calls come from different nodes.
+     * Several such calls are committed together.
+     *
+     * <p>A call is fastest if all its keys are in one slot. The function may also use keys that are not in
+     * {@code keys}, at the cost of an additional read.
      *
      * @param name the name under which the function is registered
      * @param keys the keys that the function is expected to use; at least one

@@ -15,17 +15,24 @@ public interface Grant extends AutoCloseable {
     Fence fence();
 
     /**
-     * Returns whether this grant is still held, according to this node's clock. The lease may expire before the caller
-     * acts on the result. For a reliable check, pass the {@linkplain #fence fencing token} to the resource that this
-     * grant protects, and have that resource verify the token.
+     * Returns whether the lock or permits are still held, according to this node's clock. The result is only a hint,
+     * because the lease may expire right after this check. For reliable protection, pass the
+     * {@linkplain #fence fencing token} to the protected resource and have the resource verify the token.
      *
      * @return {@code true} if the grant is open and its lease has not expired
      */
     boolean isHeld();
 
     /**
-     * Returns a future that signals the end of this grant. A grant ends when it is closed, when its lease is not
-     * renewed in time, when its lock is {@linkplain ClusterAdmin#forceRelease forced open}, or when its node stops.
+     * Returns a future that completes when the lock or permits of this grant are no longer held. A grant ends in these
+     * cases:
+     *
+     * <ul>
+     *   <li>The grant is closed.
+     *   <li>The grant's lease is not renewed in time.
+     *   <li>An administrator {@linkplain ClusterAdmin#forceRelease forces the release} of the lock.
+     *   <li>The node that holds the grant stops.
+     * </ul>
      *
      * @return a future that completes when the grant has ended
      */

@@ -20,24 +20,36 @@ import org.jspecify.annotations.Nullable;
  * long archived = orders.partition("ann").before(1_000L).delete();
  * }</pre>
  *
- * <p>Keys are compared by their encoded bytes, as unsigned numbers. {@link #from} and {@link #after} set a lower bound,
- * and {@link #to} and {@link #before} set an upper bound, even if the range is {@linkplain #reversed() reversed}. A
- * bound can only narrow a range. If the lower bound is above the upper bound, the range is empty.
+ * <p>Keys are compared by their encoded bytes, as unsigned numbers. {@link #from} and {@link #after} always set the
+ * lower bound, and {@link #to} and {@link #before} always set the upper bound. {@linkplain #reversed() Reversing} a
+ * range does not swap these meanings.
  *
- * <p>Bounds follow the order of the codec. With a {@linkplain OrderedCodecs#descending descending} codec, larger values
- * sort first, so {@code before(5L)} selects the keys 6, 7 and so on.
+ * <p>A new bound can narrow a range but never widen it. If the lower bound is above the upper bound, the range is
+ * empty.
+ *
+ * <p>The bounds of a range refer to the sort order of the key codec, not to the numeric order. For example, a
+ * {@linkplain OrderedCodecs#descending descending} codec sorts larger numbers first. With that codec,
+ * {@code before(5L)} selects the keys that sort before 5, which are 6, 7 and so on.
  *
  * <h2>Consistency</h2>
  *
- * <p>A range from {@link PartitionedMap#partition} or {@link KeyValueStore#partition} lies in one <em>partition</em>,
- * which is a set of keys with the same {@linkplain KeySlot hash tag}. In a partition, {@link #count}, {@link #delete}
- * and each page are linearizable. An operation that reads several pages may see changes that happen between the pages.
+ * <p>A <em>partition</em> is a set of keys with the same {@linkplain KeySlot hash tag}. A range from
+ * {@link PartitionedMap#partition} or {@link KeyValueStore#partition} lies in one partition. For such a range,
+ * {@link #count}, {@link #delete} and the read of a single page are linearizable. An operation that reads several pages
+ * may see changes that happen between the pages.
  *
- * <p>A range from {@link DistributedMap#range} spans all shards and is not a consistent snapshot. The keys are returned
- * in order and at most once. An entry that exists during the whole operation is returned. An entry that is added or
- * removed in the meantime may or may not be returned. However, if {@link #startingWith} or {@link #withComponents}
- * narrows such a range to a prefix that contains a complete hash tag, the range lies in one partition and has the
- * guarantees of a partition.
+ * <p>A range from {@link DistributedMap#range} spans all shards, and reading such a range does not give a consistent
+ * snapshot. The guarantees are:
+ *
+ * <ul>
+ *   <li>The keys are returned in order, and each key at most once.
+ *   <li>An entry that exists during the whole operation is returned.
+ *   <li>An entry that is added or removed during the operation may or may not be returned.
+ * </ul>
+ *
+ * <p>You can get stronger guarantees by narrowing a map's range with {@link #startingWith} or {@link #withComponents}.
+ * If the prefix contains a complete hash tag, all matching keys are in one slot. The narrowed range then has the same
+ * guarantees as a range from {@link PartitionedMap#partition}.
  *
  * <h2>Failures</h2>
  *
@@ -173,8 +185,9 @@ public interface KeyRange<K, V> extends Iterable<Map.Entry<K, V>> {
      * @param cursor the {@link Page#nextCursor() nextCursor} of the previous page, or null to read the first page
      * @param limit the maximum number of entries
      * @return the page
-     * @throws InvalidRequestException if {@code limit} is not positive, or if the cursor is malformed or belongs to
-     *     another partition, map or direction
+     * @throws InvalidRequestException if {@code limit} is not positive or the cursor is invalid. A cursor is invalid if
+     *     it is malformed. A cursor is also invalid if it comes from a range with a different partition, map or
+     *     direction.
      */
     Page<K, V> page(@Nullable String cursor, int limit);
 
@@ -200,9 +213,9 @@ public interface KeyRange<K, V> extends Iterable<Map.Entry<K, V>> {
     long count();
 
     /**
-     * Deletes all entries of this range. In a partition, the entries are deleted atomically, however many there are. In
-     * a range from {@link DistributedMap#range}, the entries are deleted page by page, and entries that are written
-     * concurrently may remain.
+     * Deletes all entries of this range. If the range lies in one partition (its keys share a hash tag), any number of
+     * entries is deleted atomically. A range from {@link DistributedMap#range} is deleted page by page, so entries that
+     * are written concurrently may remain.
      *
      * @return the number of deleted entries
      */

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Consistency</h2>
  *
- * <p>Operations on a single key are linearizable, regardless of the node on which they are called. The same is true of
- * operations on several keys that are in the same {@linkplain KeySlot slot}. A read is weaker only if you pass a weaker
- * {@link ReadConsistency}.
+ * <p>Operations on a single key are linearizable, regardless of the node on which they are called. Operations on
+ * several keys are linearizable if all the keys are in the same {@linkplain KeySlot slot}. A read has a weaker
+ * guarantee only if you request that with a {@link ReadConsistency}.
  *
  * <h2>Failures</h2>
  *
@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The operation returns its result.
- *   <li>The operation throws a {@link NotAppliedException} and has no effect. The subclass is
- *       {@link UnavailableException} if the cluster could not be reached, {@link OverloadedException} if there was no
- *       capacity, or {@link InvalidRequestException} if the request is invalid.
+ *   <li>The operation throws a subclass of {@link NotAppliedException} and has no effect. {@link UnavailableException}
+ *       means that the cluster could not be reached. {@link OverloadedException} means that there was no capacity.
+ *       {@link InvalidRequestException} means that the request is invalid.
  *   <li>The operation throws an {@link OutcomeUnknownException} and may or may not take effect.
  * </ul>
  *
- * <p>The documentation of the individual methods does not repeat these general cases. The library retries operations
- * internally, but an operation never takes effect more than once.
+ * <p>The general failures that are listed above apply to every method, and the documentation of each method does not
+ * repeat them. The library retries operations internally, but an operation never takes effect more than once.
  *
  * <p>If the calling thread is interrupted, a write throws {@link OutcomeUnknownException} and a read throws
  * {@link UnavailableException}. The thread's interrupt status remains set.
@@ -300,16 +300,17 @@ public interface KeyValueStore {
      * Runs a function as a strictly serializable transaction. The transaction may use keys in any slots. See
      * {@link Transaction} for an example.
      *
-     * <p>After a conflict with another operation, the function runs again, so it must not have side effects. If the
-     * function throws an exception, nothing is written and the exception propagates to the caller. The store's timeout
-     * applies to all attempts together.
+     * <p>The function must not have side effects, because the function runs again after a conflict with another
+     * operation. The store's timeout applies to all attempts together. If the function throws an exception, nothing is
+     * written and the exception propagates to the caller.
      *
      * @param <T> the type of the function's result
      * @param body the function that reads and writes through the given transaction
      * @return the result of the attempt that committed
      * @throws OverloadedException if conflicts prevented the transaction from committing within the timeout
      * @throws InvalidRequestException if the transaction exceeds {@link Transaction#MAX_KEYS} or
-     *     {@link Transaction#MAX_BYTES}, or a required fence is not held
+     *     {@link Transaction#MAX_BYTES}. Also thrown if a lock, permit or leadership that the transaction
+     *     {@linkplain Transaction#require requires} is no longer held.
      * @throws UnsupportedOperationException if the implementation does not override this default method
      */
     default <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
@@ -317,27 +318,32 @@ public interface KeyValueStore {
     }
 
     /**
-     * Runs a transaction whose keys are known in advance. The keys are fetched together before the body runs.
-     * Transactions on this node that declare a common key run in the order of their arrival and share commits, so this
-     * method stays fast under contention. The body should be short, because those transactions wait for it.
+     * Runs a transaction whose keys are declared in advance. The declared keys are fetched together before the body
+     * runs.
+     *
+     * <p>Declaring the keys keeps transactions fast under contention. If several transactions on this node declare the
+     * same key, they run in their order of arrival and are committed together. Keep the body short, because the later
+     * transactions have to wait.
      *
      * <p>The body may also use keys that were not declared. If all keys are in one slot, the {@link Limits} of a batch
-     * apply instead of the limits of a transaction. Otherwise this method behaves like {@link #transact(Function)}.
+     * apply instead of the limits of a transaction. In all other respects, this method behaves like
+     * {@link #transact(Function)}.
      *
      * @param <T> the type of the function's result
      * @param keys the keys that the body is expected to use; see {@link DistributedMap#storeKey} for the keys of maps
      * @param body the function that reads and writes through the given transaction
      * @return the result of the run that committed
      * @throws OverloadedException if conflicts or other transactions on the same keys used up the timeout
-     * @throws InvalidRequestException if the transaction exceeds a limit, or a required fence is not held
+     * @throws InvalidRequestException if the transaction exceeds a limit. Also thrown if a lock, permit or leadership
+     *     that the transaction {@linkplain Transaction#require requires} is no longer held.
      */
     default <T extends @Nullable Object> T transact(Collection<Bytes> keys, Function<Transaction, T> body) {
         return transact(body);
     }
 
     /**
-     * Reads a consistent snapshot of keys in any slots. If the keys change frequently, this method locks them briefly,
-     * and writes to those keys have to wait.
+     * Reads a consistent snapshot of several keys, which may be in different slots. If the keys change frequently, this
+     * method locks the keys briefly. Writes to the locked keys have to wait.
      *
      * @param keys the keys to read, at most {@link Transaction#MAX_KEYS}
      * @return an unmodifiable map of the keys that exist and their values
@@ -349,9 +355,11 @@ public interface KeyValueStore {
     }
 
     /**
-     * Returns the keys that start with a prefix, in ascending order, as a range that can be narrowed. The prefix must
-     * contain a complete {@linkplain KeySlot hash tag}, so that all these keys are in one slot. The keys and the bounds
-     * of the range are whole keys, including the prefix.
+     * Returns a range of the keys that start with a prefix, in ascending order. The prefix must contain a complete
+     * {@linkplain KeySlot hash tag}, such as <code>{user1}</code>, so that all matching keys are in one slot.
+     *
+     * <p>The range returns whole keys, including the prefix. If you narrow the range with a bound, the bound must also
+     * include the prefix.
      *
      * <pre>{@code
      * KeyRange<Bytes, VersionedValue> log = store.partition(Bytes.utf8("log:{ann}:"));

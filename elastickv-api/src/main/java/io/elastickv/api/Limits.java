@@ -13,9 +13,11 @@ public final class Limits {
     public static final int MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
     /**
-     * The maximum total size, in bytes, of the keys and values in a batch, including those in its conditions (16 MiB).
-     * If an operation covers keys in several slots, the limit applies to each slot separately. Each entry has a few
-     * bytes of overhead, so the effective limit may be lower for millions of very small entries.
+     * The maximum total size of the keys and values in a batch, in bytes (16 MiB). The keys and values in the batch's
+     * conditions count too. If an operation covers keys in several slots, the limit applies to each slot separately.
+     *
+     * <p>Each entry also has a few bytes of overhead. For millions of very small entries, the effective limit may
+     * therefore be lower.
      */
     public static final int MAX_BATCH_BYTES = 16 * 1024 * 1024;
 

@@ -9,13 +9,13 @@ import java.util.Optional;
  *
  * @param shard a label for the shard, such as {@code shard 3}; the label {@code the catalog} stands for the Raft group
  *     that stores the cluster's metadata
- * @param lostNodes the nodes that lost their replica of the shard, or that lost the replica's most recent writes in a
- *     machine crash
+ * @param lostNodes the nodes that lost their replica of the shard. A node is also listed if a machine crash destroyed
+ *     only the most recent writes of its replica.
  * @param survivor the node with the most up-to-date surviving replica, from which the shard could continue; empty if no
  *     replica survives
  * @param lastEntry the index of the last entry in the surviving replica's log
- * @param completeUntil the time up to which the surviving replica has all acknowledged writes, according to the clock
- *     of the shard's leader at that time; later writes may be lost
+ * @param completeUntil the time up to which the surviving replica has all acknowledged writes. Later writes may be
+ *     lost. The time comes from the clock of the node that led the shard at that moment.
  * @see ClusterView#lostMajorities
  */
 public record LostMajority(
@@ -26,13 +26,13 @@ public record LostMajority(
      *
      * @param shard a label for the shard, such as {@code shard 3}; the label {@code the catalog} stands for the Raft
      *     group that stores the cluster's metadata
-     * @param lostNodes the nodes that lost their replica of the shard, or that lost the replica's most recent writes in
-     *     a machine crash
+     * @param lostNodes the nodes that lost their replica of the shard. A node is also listed if a machine crash
+     *     destroyed only the most recent writes of its replica.
      * @param survivor the node with the most up-to-date surviving replica, from which the shard could continue; empty
      *     if no replica survives
      * @param lastEntry the index of the last entry in the surviving replica's log
-     * @param completeUntil the time up to which the surviving replica has all acknowledged writes, according to the
-     *     clock of the shard's leader at that time; later writes may be lost
+     * @param completeUntil the time up to which the surviving replica has all acknowledged writes. Later writes may be
+     *     lost. The time comes from the clock of the node that led the shard at that moment.
      */
     public LostMajority {
         lostNodes = List.copyOf(lostNodes);

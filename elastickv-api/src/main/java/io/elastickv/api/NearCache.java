@@ -13,13 +13,15 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * <p>A read reflects all changes that the watch has delivered and all writes made through this cache. Other writes
- * become visible after a short delay. While the node is cut off from the cluster, the cache keeps returning the values
- * that it has, up to its {@linkplain NearCacheOptions#withMaxStaleness staleness limit}. An entry is not returned after
- * its expiry time, as measured by this node's clock.
+ * <p>A read from a near cache immediately reflects the writes that were made through the same cache. Other writes
+ * become visible after a short delay, as soon as the cache's watch on the map reports them.
  *
- * <p>A near cache can be created before the cluster is available. Until its watch is registered, the cache passes every
- * read to the map.
+ * <p>While the node is cut off from the cluster, the near cache keeps returning cached values until they reach the
+ * {@linkplain NearCacheOptions#withMaxStaleness staleness limit}. The cache never returns an entry after the entry's
+ * expiry time, as measured by this node's clock.
+ *
+ * <p>A near cache can be created before the cluster is available. The cache starts caching only after it has subscribed
+ * to the changes of the map. Until then, the cache passes every read to the map.
  *
  * <p>A near cache is thread-safe. Callers share the cached values and must not modify them.
  *
@@ -68,9 +70,11 @@ public interface NearCache<K, V> extends AutoCloseable {
     boolean remove(K key);
 
     /**
-     * Removes a key from this cache, but not from the map. Call this method after a write that bypassed the cache, so
-     * that the next read reflects the write without waiting for the watch. A read that is in progress does not cache
-     * its result.
+     * Removes a key from this cache, but not from the map. If a read of the key is in progress, the result of that read
+     * is not cached.
+     *
+     * <p>Call this method after you have written the key directly to the map. The next read then returns the new value
+     * at once, even if the cache has not yet been notified of the change.
      *
      * @param key the key to remove from this cache
      * @throws UnsupportedOperationException if the implementation does not override this method

@@ -64,11 +64,13 @@ public final class NearCacheOptions {
     }
 
     /**
-     * Returns options that limit the total size of the entries. An entry counts with its encoded key, its encoded value
-     * and 200 bytes of overhead. The decoded objects may occupy more memory than their encoded form.
+     * Returns options that limit the total size of the entries. The size of an entry is the length of the encoded key,
+     * plus the length of the encoded value, plus 200 bytes of overhead. The decoded objects may occupy more memory than
+     * this size.
      *
-     * <p>The limits on entries and bytes both apply. A cache with a mix of small and large entries may start to evict
-     * before it reaches either limit, but not before it reaches half of one limit.
+     * <p>The limit on entries and the limit on bytes both apply. If a cache holds a mix of small and large entries,
+     * eviction may start before either limit is reached. However, nothing is evicted while the cache is below half of
+     * both limits.
      *
      * @param bytes the maximum size in bytes, or {@link Long#MAX_VALUE} for no limit
      * @return the new options
@@ -80,9 +82,12 @@ public final class NearCacheOptions {
     }
 
     /**
-     * Returns options that limit how far a cached value can be out of date. The cache returns an entry only for this
-     * long after it began to read the entry from the cluster, and then reads the entry again. The limit therefore also
-     * holds while the node is cut off from the cluster or changes are delivered late.
+     * Returns options that limit how far a cached value can be out of date. The age of a cached entry counts from the
+     * moment when the cache began to read the entry from the cluster. Once the age reaches the limit, the cache reads
+     * the entry again.
+     *
+     * <p>The staleness limit does not depend on change notifications. The limit therefore also holds if notifications
+     * are late, or if the node is cut off from the cluster.
      *
      * @param limit the staleness limit
      * @return the new options
@@ -116,12 +121,13 @@ public final class NearCacheOptions {
     }
 
     /**
-     * Returns options under which the cache finds an entry by {@code equals} and {@code hashCode}. By default, every
-     * read encodes its key, which is slower but safe for mutable keys. If all keys are immutable, pass {@code key ->
-     * key}.
+     * Returns options under which the cache looks up an entry by the key's {@code equals} and {@code hashCode}. By
+     * default, every read encodes the key to bytes instead, which is slower but safe for mutable keys. The copier gives
+     * the cache an immutable copy of each key. If all keys are immutable already, pass {@code key -> key}.
      *
-     * @param copier returns an immutable object that equals the given key, or null to have that key encoded on every
-     *     read; all keys that equal the returned object must have the same encoded form
+     * @param copier a function that returns an immutable copy of a key. The copy must equal the key, and all keys that
+     *     equal the copy must have the same encoded bytes. If the function returns null for a key, the cache encodes
+     *     that key on every read.
      * @return the new options
      */
     public NearCacheOptions withKeyCopier(Function<Object, @Nullable Object> copier) {

@@ -5,7 +5,7 @@ package io.elastickv.api;
  *
  * @param hits the number of reads that were answered from local memory
  * @param misses the number of reads that were passed to the cluster
- * @param evictions the number of entries that were removed because the cache was full or the entry was not used
+ * @param evictions the number of entries that were removed to make room, or because they had not been read for too long
  * @param invalidations the number of entries that were removed because the entry changed or may have changed
  * @param entries the current number of entries
  * @param bytes the current size of the entries, counted as {@link NearCacheOptions#withMaxBytes} describes

@@ -11,8 +11,8 @@ import java.util.Map;
  * @param state whether the node is connected to the local node
  * @param attributes an unmodifiable map of the attributes that the node has published with
  *     {@link ClusterView#setAttribute}
- * @param zone the node's group of nodes that can fail together, such as a rack or a data center; empty if no zone is
- *     configured
+ * @param zone the zone of the node, or empty if no zone is configured. A zone is a group of nodes that can fail
+ *     together, such as a rack or a data center.
  * @param lifecycle whether the node is joining, active or draining; {@link Lifecycle#STORAGELESS} if the node stores no
  *     data
  */
@@ -57,8 +57,8 @@ public record NodeInfo(
         /** The node's replicas are being moved to other nodes, so that the node can leave the cluster. */
         DRAINING,
         /**
-         * The node stores no data. Either the node was started as storage-less, or it has been drained and may be
-         * stopped.
+         * The node stores no data. Either the node was started without storage, or all its replicas have been moved to
+         * other nodes (the node was drained). A drained node may be stopped.
          */
         STORAGELESS
     }

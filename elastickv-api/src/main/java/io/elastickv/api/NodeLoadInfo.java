@@ -8,7 +8,8 @@ import java.util.Objects;
  * @param node the name of the node
  * @param readsPerSecond the rate of reads that the node's replicas served
  * @param writesPerSecond the rate of writes that the node accepted as a leader
- * @param bytesPerSecond the rate of key and value bytes that the node read, or wrote as a leader
+ * @param bytesPerSecond the number of key and value bytes per second in the node's reads, plus those in the writes of
+ *     the shards that the node leads
  * @param load the node's overall load as used for balancing, relative to the average of all active nodes. For example,
  *     1.3 is 30 % above the average. The value is 0 if the cluster has no load.
  * @param leaders the number of shards that the node leads
@@ -33,7 +34,8 @@ public record NodeLoadInfo(
      * @param node the name of the node
      * @param readsPerSecond the rate of reads that the node's replicas served
      * @param writesPerSecond the rate of writes that the node accepted as a leader
-     * @param bytesPerSecond the rate of key and value bytes that the node read, or wrote as a leader
+     * @param bytesPerSecond the number of key and value bytes per second in the node's reads, plus those in the writes
+     *     of the shards that the node leads
      * @param load the node's overall load as used for balancing, relative to the average of all active nodes. For
      *     example, 1.3 is 30 % above the average. The value is 0 if the cluster has no load.
      * @param leaders the number of shards that the node leads

@@ -9,11 +9,12 @@ package io.elastickv.api;
  *
  * @param logSyncs the number of times that a file of the write-ahead log was synced to disk
  * @param logCommits the number of group commits to the log, each of which is one write and one sync
- * @param logRecords the number of records in those commits; the number of records per commit shows how well writes
- *     share syncs
+ * @param logRecords the number of log records in all group commits. Divide this number by {@code logCommits} to see how
+ *     many records share one disk sync.
  * @param logBytes the number of bytes in those commits
  * @param checkpointsWritten the number of completed checkpoints
- * @param checkpointBytes the total size of those checkpoints, including unchanged parts that were reused
+ * @param checkpointBytes the total size in bytes of the checkpoints that were written, including unchanged parts that
+ *     were reused from earlier checkpoints
  * @param checkpointsFailed the number of checkpoints that could not be written; the log retains the entries that those
  *     checkpoints would have replaced
  * @param checkpointsRunning the number of checkpoints that are currently being written

@@ -24,8 +24,8 @@ public interface NodeStatistics {
     Optional<MemoryInfo> memory();
 
     /**
-     * Returns the number of transactions that have run to their end on this node. Functions, snapshots and contended
-     * {@code compute} calls also run as transactions.
+     * Returns the number of transactions that have finished on this node. The number includes the operations that run
+     * as transactions internally: function calls, snapshot reads, and {@code compute} calls on contended keys.
      *
      * @return the number of transactions since the node started
      */
@@ -62,16 +62,21 @@ public interface NodeStatistics {
     int watchSubscribers();
 
     /**
-     * Returns how long the slowest watch subscriber on this node has been behind. A subscriber is behind while it has
-     * not consumed the changes that were fetched for it, while it catches up with a backlog, and while a watched shard
-     * does not answer.
+     * Returns how long the slowest watch subscriber on this node has been behind. A subscriber counts as behind in
+     * three situations:
+     *
+     * <ul>
+     *   <li>Changes have been fetched for the subscriber, but the subscriber has not consumed them yet.
+     *   <li>The subscriber is catching up with a backlog of changes.
+     *   <li>A shard with watched keys does not answer.
+     * </ul>
      *
      * @return the lag, or zero if all subscribers are up to date
      */
     Duration watchLag();
 
     /**
-     * Adds a listener. The node measures its replicas only while it has a listener.
+     * Adds a listener for measurements. The node measures its replicas only while at least one listener is registered.
      *
      * @param listener the listener to add
      * @return the registration, which removes the listener when it is closed
@@ -110,8 +115,8 @@ public interface NodeStatistics {
      * @param reads counts the reads that this replica has served
      * @param writes counts the writes that this replica has applied; all replicas of a shard apply the same writes
      * @param entries the number of stored entries
-     * @param followerLags the number of committed log entries that each other replica lacks, by the name of its node;
-     *     empty unless this replica leads the shard
+     * @param followerLags for each follower of the shard, the number of committed log entries that the follower lacks.
+     *     The map's keys are node names. If this replica is not the leader, the map is empty.
      */
     record Replica(int shard, boolean leader, long reads, long writes, long entries, Map<String, Long> followerLags) {}
 }

@@ -7,19 +7,20 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Describes a running or ended placement operation, such as a shard split or a replica move. Operations are stored in
- * the catalog, which is the Raft group that holds the cluster's metadata. An operation that has started is therefore
- * completed or rolled back even if nodes fail in the meantime.
+ * Describes a running or ended placement operation, such as a shard split or a replica move. Each operation is recorded
+ * in the cluster's replicated metadata (the catalog). Even if nodes fail, the cluster therefore remembers a started
+ * operation and either completes it or rolls it back.
  *
  * @param id the ID of the operation; later operations have higher IDs
  * @param kind the kind of operation
- * @param shard the ID of the affected shard, which for a merge is the shard with the lower slots; empty if the
- *     operation affects a whole node or the catalog
- * @param slots the slots of the new shard for a split, or the slot of the key for hot-key relief; empty for other kinds
+ * @param shard the ID of the affected shard. For a merge, this is the shard with the lower slots. The ID is empty if
+ *     the operation affects a whole node or the catalog (the Raft group that stores the cluster's metadata).
+ * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation that relieves a
+ *     hot key, this is the slot of that key. For other operations, the value is empty.
  * @param what a human-readable description of the change
  * @param reason a human-readable explanation, including the measurements that led to the operation
- * @param by the planner rule that requested the operation, such as {@code SPLIT}, or {@code operator} for an explicit
- *     request
+ * @param by the origin of the operation. For an automatic operation, this is the name of the rule that requested it,
+ *     such as {@code SPLIT}. For an administrator's request, the value is {@code operator}.
  * @param note the operation's progress or the reason for its failure; may be empty
  * @param started the start time, according to the clock of the node that started the operation
  * @param ended the end time, or empty if the operation is still running
@@ -83,14 +84,14 @@ public record OperationInfo(
      *
      * @param id the ID of the operation; later operations have higher IDs
      * @param kind the kind of operation
-     * @param shard the ID of the affected shard, which for a merge is the shard with the lower slots; empty if the
-     *     operation affects a whole node or the catalog
-     * @param slots the slots of the new shard for a split, or the slot of the key for hot-key relief; empty for other
-     *     kinds
+     * @param shard the ID of the affected shard. For a merge, this is the shard with the lower slots. The ID is empty
+     *     if the operation affects a whole node or the catalog (the Raft group that stores the cluster's metadata).
+     * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation that
+     *     relieves a hot key, this is the slot of that key. For other operations, the value is empty.
      * @param what a human-readable description of the change
      * @param reason a human-readable explanation, including the measurements that led to the operation
-     * @param by the planner rule that requested the operation, such as {@code SPLIT}, or {@code operator} for an
-     *     explicit request
+     * @param by the origin of the operation. For an automatic operation, this is the name of the rule that requested
+     *     it, such as {@code SPLIT}. For an administrator's request, the value is {@code operator}.
      * @param note the operation's progress or the reason for its failure; may be empty
      * @param started the start time, according to the clock of the node that started the operation
      * @param ended the end time, or empty if the operation is still running

@@ -6,8 +6,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The base class of the codecs that {@link OrderedCodecs} returns. {@link #write} produces bytes whose end can be
- * recognized without a length, so the codecs can be combined by concatenating their bytes.
+ * The base class of the codecs that {@link OrderedCodecs} returns. A reader can tell where the bytes from
+ * {@link #write} end without a length prefix. The codecs can therefore be combined into a composite key by
+ * concatenating their bytes.
  */
 abstract class OrderedCodec<T> implements Codec<T> {
     private final String typeName;
@@ -20,7 +21,7 @@ abstract class OrderedCodec<T> implements Codec<T> {
         this.valueClass = valueClass;
     }
 
-    /** Returns the given codec in a form that can be a part of another codec. */
+    /** Adapts a codec so that it can encode one component of a composite key. */
     static <T> OrderedCodec<T> asPart(Codec<T> codec) {
         if (codec instanceof CompositeCodec<T> composite && composite.isPartitioned()) {
             throw new IllegalArgumentException("The partitioned codec for " + codec.typeName()
@@ -90,8 +91,9 @@ abstract class OrderedCodec<T> implements Codec<T> {
     }
 
     /**
-     * Escapes the bytes of another codec. A value that is a whole key has no terminator, so the key for "ab" is a
-     * prefix of the key for "abc".
+     * A codec that escapes the bytes of another codec. As a component of a composite key, a value ends with a
+     * terminator byte. As a whole key, a value has no terminator, so that the key for "ab" is a prefix of the key for
+     * "abc".
      */
     static final class Escaped<T> extends OrderedCodec<T> {
         private final Codec<T> codec;
@@ -178,7 +180,10 @@ abstract class OrderedCodec<T> implements Codec<T> {
         }
     }
 
-    /** Converts values to the type of another codec, and has the same bytes as that codec. */
+    /**
+     * A codec that converts each value to another type, and then encodes the converted value with the codec of that
+     * type.
+     */
     static final class Mapped<T, S> extends OrderedCodec<T> {
         private final OrderedCodec<S> codec;
         private final Function<? super T, ? extends S> toStored;

@@ -30,12 +30,14 @@ import java.util.stream.Stream;
  * var readings = node.map("readings", OrderedCodecs.record(Reading.class), Codecs.int64());
  * }</pre>
  *
- * <p>The encodings contain no braces, so a key never has a {@linkplain KeySlot hash tag} by accident, and the keys of a
- * map spread over all slots. Use {@link #partitioned} to keep related keys in one slot.
+ * <p>These codecs never write braces, so an encoded key cannot contain a {@linkplain KeySlot hash tag} by accident. The
+ * keys of a map therefore spread over all slots. To keep related keys in one slot, use {@link #partitioned}.
  *
- * <p>All codecs are thread-safe. A codec throws {@link IllegalArgumentException} when it is asked to decode bytes that
- * it could not have written. The encodings differ from those of {@link Codecs}, so an existing map cannot switch from a
- * codec of that class to a codec of this class.
+ * <p>All codecs of this class are thread-safe. Decoding throws {@link IllegalArgumentException} unless the bytes are a
+ * valid encoding for the codec.
+ *
+ * <p>{@code OrderedCodecs} and {@link Codecs} encode the same key to different bytes. An existing map therefore cannot
+ * switch from a codec of {@code Codecs} to a codec of {@code OrderedCodecs}.
  */
 public final class OrderedCodecs {
     private static final int EPOCH_SECOND_BITS = 56;
@@ -177,9 +179,12 @@ public final class OrderedCodecs {
     }
 
     /**
-     * Returns a codec that sorts strings by Unicode code point. This order differs from {@link String#compareTo} only
-     * where a character above U+FFFF is compared with a character from U+E000 to U+FFFF. Unlike {@link Codecs#utf8},
-     * this codec does not treat braces as a hash tag, and it rejects a string that contains an unpaired surrogate.
+     * Returns a codec that sorts strings by Unicode code point. This order is almost the same as that of
+     * {@link String#compareTo}. The orders differ only when a character above U+FFFF is compared with a character from
+     * U+E000 to U+FFFF.
+     *
+     * <p>This codec differs from {@link Codecs#utf8} in two ways. Braces in a string do not form a hash tag, and a
+     * string with an unpaired surrogate is rejected.
      *
      * @return a codec for strings
      */
@@ -248,10 +253,17 @@ public final class OrderedCodecs {
     }
 
     /**
-     * Returns a codec that sorts records by their first component, then by their second component, and so on. A
-     * component may be an enum, another record, or of any type for which {@code OrderedCodecs} has a factory method
-     * without parameters, such as {@link #string()}. Components must not be null. Their names are not stored, but their
-     * number, types and order must not change.
+     * Returns a codec that sorts records by the first component, then by the second component, and so on. Components
+     * must not be null. Each component must have one of these types:
+     *
+     * <ul>
+     *   <li>An enum.
+     *   <li>Another record.
+     *   <li>A type for which {@code OrderedCodecs} has a factory method without parameters, such as {@link #string()}.
+     * </ul>
+     *
+     * <p>Once keys are stored, the number, types and order of the record's components must not change. You can rename
+     * components, because the names are not stored.
      *
      * @param <R> the type of the records
      * @param type the record class
@@ -295,9 +307,12 @@ public final class OrderedCodecs {
     }
 
     /**
-     * Returns a codec that makes the first component of a record or tuple the {@linkplain KeySlot hash tag} of the key.
-     * All keys with the same first component then form a partition, which is stored in one slot. The order of the keys
-     * stays the same, but the returned codec does not find keys that were written with {@code codec} alone.
+     * Returns a codec that stores all keys with the same first component in one slot. The keys must be records or
+     * tuples. The codec makes the first component the {@linkplain KeySlot hash tag} of the key, and the keys that share
+     * the tag form a partition.
+     *
+     * <p>The returned codec sorts keys in the same order as {@code codec}, but produces different bytes. Entries that
+     * were written with {@code codec} alone therefore cannot be found with the returned codec.
      *
      * <pre>{@code
      * record OrderId(String customer, Instant placed) {}
@@ -381,7 +396,10 @@ public final class OrderedCodecs {
         return ChronoField.NANO_OF_SECOND.checkValidValue(in.readUnsigned(NANO_BITS));
     }
 
-    /** Rejects unpaired surrogates, which UTF-8 would replace with a question mark, so that two keys became one. */
+    /**
+     * Encodes text as UTF-8, and rejects text with an unpaired surrogate. Java's encoder would replace the surrogate
+     * with a question mark, so two different keys could get the same bytes.
+     */
     private static Bytes strictUtf8(String text) {
         if (text.codePoints().anyMatch(c -> c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
             throw new IllegalArgumentException(

@@ -41,7 +41,10 @@ final class OrderedReader {
         return readUnsigned(bits) - (1L << (bits - 1));
     }
 
-    /** Reads an escaped byte string, which ends with a terminator or, if not {@code terminated}, with the input. */
+    /**
+     * Reads an escaped byte string. If {@code terminated} is true, the string ends at a terminator byte. If
+     * {@code terminated} is false, the string extends to the end of the input.
+     */
     Bytes readEscaped(boolean terminated) {
         ByteArrayOutputStream value = new ByteArrayOutputStream();
         while (terminated || position < bytes.length) {

@@ -3,9 +3,15 @@ package io.elastickv.api;
 import java.util.Arrays;
 
 /**
- * Builds the bytes of an order-preserving key. Numbers and byte strings are written so that a smaller value has smaller
- * bytes, no encoding is a prefix of another encoding of the same type, and no byte is a brace. A brace could form a
- * {@linkplain KeySlot hash tag} and put unrelated keys into one slot. {@link OrderedReader} reads the bytes.
+ * Builds the bytes of a key so that the bytes sort like the key. {@link OrderedReader} reads the bytes. The encoding of
+ * numbers and byte strings follows three rules:
+ *
+ * <ul>
+ *   <li>A smaller value has bytes that sort earlier.
+ *   <li>The encoding of a value is never a prefix of the encoding of another value of the same type.
+ *   <li>No byte is a brace, because braces could form a {@linkplain KeySlot hash tag} and put unrelated keys into one
+ *       slot.
+ * </ul>
  */
 final class OrderedWriter {
     static final int DIGIT_BITS = 7;
@@ -36,7 +42,10 @@ final class OrderedWriter {
         return b == '{' || b == '}';
     }
 
-    /** Reverses the order of the 254 byte values that are not braces. Mirroring twice restores the value. */
+    /**
+     * Maps a byte to its counterpart in the reverse sort order. Only the 254 byte values that are not braces take part.
+     * Applying this method twice returns the original byte.
+     */
     static int mirror(int b) {
         return MIRROR[b] & 0xff;
     }
@@ -46,14 +55,20 @@ final class OrderedWriter {
         descending = !descending;
     }
 
-    /** Writes the lowest {@code bits} bits of a number as big-endian digits of 7 bits, each with its high bit set. */
+    /**
+     * Writes the lowest {@code bits} bits of a number in groups of 7 bits, most significant group first. Each group
+     * becomes one byte whose high bit is set.
+     */
     void writeUnsigned(long value, int bits) {
         for (int shift = (bits - 1) / DIGIT_BITS * DIGIT_BITS; shift >= 0; shift -= DIGIT_BITS) {
             writeByte(DIGIT_MARK | ((int) (value >>> shift) & 0x7f));
         }
     }
 
-    /** Writes a number that fits into {@code bits} bits as its distance from the smallest such number. */
+    /**
+     * Writes a signed number of {@code bits} bits as an unsigned offset from the smallest possible value. With 8 bits,
+     * for example, -128 is written as 0.
+     */
     void writeSigned(long value, int bits) {
         writeUnsigned(value + (1L << (bits - 1)), bits);
     }

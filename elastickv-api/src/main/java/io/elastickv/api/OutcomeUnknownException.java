@@ -3,8 +3,8 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when the outcome of an operation is unknown. This happens if the timeout expires, or the connection or the
- * shard's leader is lost, after the request has been sent.
+ * Thrown when a request has been sent but its outcome is unknown. There are three causes: the timeout expired, the
+ * connection was lost, or the shard lost its leader.
  *
  * <p>The operation may have taken effect, may take effect shortly, or may never take effect. The operation never takes
  * effect more than once. To find out the outcome, read the affected keys.

@@ -3,9 +3,14 @@ package io.elastickv.api;
 import java.time.Duration;
 
 /**
- * Thrown when an operation is rejected for lack of capacity. The local node or the shard's leader may have too much
- * pending work, a single hot key may receive too many operations, or a node may have reached its memory limit. The
- * operation had no effect. Retry after {@link #retryAfter()}.
+ * Thrown when an operation is rejected for lack of capacity. The operation had no effect. Retry after
+ * {@link #retryAfter()}. The possible causes are:
+ *
+ * <ul>
+ *   <li>The local node or the shard's leader has too much pending work.
+ *   <li>A single key receives too many operations.
+ *   <li>A node has reached its memory limit.
+ * </ul>
  */
 public final class OverloadedException extends NotAppliedException {
 

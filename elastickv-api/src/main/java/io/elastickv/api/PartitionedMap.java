@@ -64,9 +64,9 @@ public interface PartitionedMap<P, S, V> extends DistributedMap<PartitionedMap.K
     KeyRange<S, V> partition(P partitionKey);
 
     /**
-     * Returns the entries of all partitions, one partition after another. Each partition is sorted by its sort keys.
-     * The partitions follow each other in a fixed but unspecified order, so the methods that set bounds on the returned
-     * range throw {@link InvalidRequestException}.
+     * Returns the entries of all partitions, one partition after another. Within a partition, the entries are sorted by
+     * sort key. The partitions themselves come in a fixed but unspecified order. A lower or upper bound would therefore
+     * be meaningless, and setting a bound on the returned range throws {@link InvalidRequestException}.
      *
      * @return the range of all entries
      */

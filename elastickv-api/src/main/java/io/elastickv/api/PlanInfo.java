@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The placement operations that the cluster would start at this time, and the operations that it considered and
- * rejected. {@link ClusterView#plan} computes a plan as a dry run, without changing anything.
+ * The placement operations, such as shard splits and replica moves, that the cluster would start now. A plan also lists
+ * the operations that the cluster considered and rejected. {@link ClusterView#plan} computes a plan as a dry run,
+ * without changing anything.
  *
  * @param operations the operations that would be started, most urgent first. All of them can run at the same time
  *     without exceeding the cluster's limits on concurrent changes.
@@ -35,8 +36,8 @@ public record PlanInfo(
      * A change that the planner considered and rejected.
      *
      * @param rule the planner rule that proposed the change
-     * @param subject the subject of the change, such as "shard 12"; if {@code count} is greater than 1, the first of
-     *     the subjects
+     * @param subject the thing that the rejected change would have affected, such as "shard 12". If this record stands
+     *     for several rejected changes, only the first subject is named.
      * @param reason the reason why the change was rejected
      * @param count the number of changes that were rejected for the same reason, including this change
      */

@@ -47,12 +47,12 @@ public final class ReadConsistency {
     }
 
     /**
-     * Returns a level at which a read may miss recent writes. If the shard's leader has confirmed within the last
-     * {@code maxStaleness} that the local replica is up to date, the local replica answers the read. Otherwise, the
-     * read is executed as a linearizable read.
+     * Returns a consistency level at which a read may miss recent writes. The local replica answers the read if the
+     * shard's leader has recently confirmed that the replica is up to date. The confirmation must be at most
+     * {@code maxStaleness} old. Without such a confirmation, the read is executed as a linearizable read.
      *
-     * @param maxStaleness the staleness bound; a read may miss only writes that were acknowledged less than this long
-     *     ago
+     * @param maxStaleness how far the result may be out of date; the read sees every write that was acknowledged at
+     *     least this long ago
      * @return a level with the given bound
      * @throws IllegalArgumentException if {@code maxStaleness} is negative
      */
@@ -65,9 +65,9 @@ public final class ReadConsistency {
     }
 
     /**
-     * Returns a level at which a read returns the local replica's value, however stale, without waiting for another
-     * node. If this node has no replica of the key's shard, or its replica has failed, the node forwards the read to
-     * any other replica.
+     * Returns a consistency level at which the local replica answers a read without waiting for another node. The value
+     * may be arbitrarily out of date. If this node has no working replica of the key's shard, the node forwards the
+     * read to any other replica.
      *
      * @return the local level
      */

@@ -3,10 +3,11 @@ package io.elastickv.api;
 import java.util.List;
 
 /**
- * Reports whether a node has caught up with its shards and whether the node can be stopped safely.
- * {@link ClusterView#readiness} obtains this information from the leaders of all shards. The lists {@code missing} and
- * {@code needed} explain any negative result in human-readable sentences, each of which names what it is about, such as
- * a shard.
+ * Reports whether a node has caught up with its shards, and whether the node can be stopped safely.
+ * {@link ClusterView#readiness} obtains this information from the leaders of all shards.
+ *
+ * <p>If a readiness check fails, the lists {@code missing} and {@code needed} give the reasons as human-readable
+ * sentences. Each sentence names its subject, such as a shard.
  *
  * <pre>{@code
  * Readiness readiness = node.cluster().readiness(node.name(), Duration.ofMillis(500));
@@ -16,8 +17,8 @@ import java.util.List;
  * @param node the name of the node that was checked
  * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
  *     node is ready
- * @param needed descriptions of the shards that could not continue if the node stopped, or restarted with an empty data
- *     directory; empty if the node may stop
+ * @param needed descriptions of the shards that depend on the node. A shard is listed if it could not continue after
+ *     the node has stopped or has restarted with an empty data directory. The list is empty if the node may stop.
  */
 public record Readiness(String node, List<String> missing, List<String> needed) {
 
@@ -27,8 +28,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * @param node the name of the node that was checked
      * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
      *     node is ready
-     * @param needed descriptions of the shards that could not continue if the node stopped, or restarted with an empty
-     *     data directory; empty if the node may stop
+     * @param needed descriptions of the shards that depend on the node. A shard is listed if it could not continue
+     *     after the node has stopped or has restarted with an empty data directory. The list is empty if the node may
+     *     stop.
      */
     public Readiness {
         missing = List.copyOf(missing);
@@ -36,17 +38,21 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
     }
 
     /**
-     * Returns whether the node has all the data that was written to the shards assigned to it. Those shards would then
-     * lose no data even if this node's replicas were the only ones to survive.
+     * Returns whether the node has all the data of the shards that are assigned to the node. If the result is true,
+     * those shards would lose no data even if all their other replicas were lost.
      *
-     * <p>The failure of another node does not by itself make this node unready, so this method is suitable for a
-     * readiness probe. A node checks its own readiness by asking each shard's leader. While a shard has no leader, the
-     * node reuses its previous result for that shard.
+     * <p>This method is suitable for a readiness probe, because the failure of another node does not by itself make
+     * this node unready. A node checks its own readiness by asking the leader of each shard. If a shard currently has
+     * no leader, the node reuses the previous result for that shard.
      *
-     * <p>A node that checks itself also reports that it is not ready in two cases in which all its requests would fail.
-     * In the first case, the node has stopped serving because of a failure. In the second case, the node is cut off: it
-     * can reach none of the nodes that originally formed the cluster, and there is no shard for which it can reach a
-     * majority of the replicas.
+     * <p>A node that checks its own readiness also reports "not ready" if all its requests would fail. There are two
+     * such cases:
+     *
+     * <ul>
+     *   <li>The node has stopped serving requests because of a failure.
+     *   <li>The node is cut off from the cluster. A node counts as cut off if it reaches none of the cluster's initial
+     *       members, and also lacks a reachable majority of replicas in every shard.
+     * </ul>
      *
      * @return {@code true} if {@link #missing()} is empty
      */
@@ -55,9 +61,15 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
     }
 
     /**
-     * Returns whether the node can be stopped safely at this time. Stopping is safe if all shards can continue without
-     * the node, and no data is lost even if the node restarts with an empty data directory. The result is never true if
-     * a shard has no majority without the node, as in a cluster of one or two nodes.
+     * Returns whether the node can be stopped safely now. Stopping is safe if both of these conditions hold:
+     *
+     * <ul>
+     *   <li>All shards can continue without the node.
+     *   <li>No data is lost even if the node restarts with an empty data directory.
+     * </ul>
+     *
+     * <p>If any shard needs the node for a majority, the node may not stop. In a cluster of one or two nodes, the
+     * result is therefore always false.
      *
      * @return {@code true} if {@link #needed()} is empty
      */

@@ -7,12 +7,12 @@ import java.time.Duration;
  *
  * @param node the name of the node that stores the replica
  * @param leader whether the replica is the leader
- * @param voter whether the replica votes and counts towards a majority. A replica that is not a voter is a learner,
- *     which is being added and becomes a voter after catching up. While a node's lost replica is being replaced, both
- *     the old and the new replica are listed.
- * @param matchIndex the highest log index up to which the replica is known to match the leader. The index is 0 for a
- *     replica whose data directory was lost. Such a replica counts as a voter until the rebuilt replica takes its
- *     place.
+ * @param voter whether the replica votes and counts towards a majority. A replica that does not vote is a learner: a
+ *     new replica that becomes a voter after catching up. While a lost replica is being replaced, the old replica and
+ *     the new replica are both listed.
+ * @param matchIndex the highest index up to which the replica's log is known to match the leader's log. If the
+ *     replica's data directory was lost, the index is 0. The lost replica still counts as a voter until a rebuilt
+ *     replica replaces it.
  * @param commitIndex the leader's commit index at the time of the query
  * @param sinceLastContact the time since the leader last received a message from the replica; zero for the leader
  *     itself

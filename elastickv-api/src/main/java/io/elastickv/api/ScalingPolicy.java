@@ -15,20 +15,21 @@ import java.util.Objects;
  *
  * <ul>
  *   <li>If utilisation stays above {@code targetUtilisation} for the duration {@code addAfter}, the cluster requests
- *       enough nodes to bring utilisation down to the target.
- *   <li>If fewer nodes would have been enough for the whole duration {@code removeAfter}, the cluster drains the
- *       surplus nodes. It keeps enough nodes that utilisation is at most {@link #SLACK} times the target. This margin
- *       keeps the cluster from needing another node right after it has removed one.
+ *       more nodes. The cluster asks for enough nodes to bring utilisation down to the target.
+ *   <li>If fewer nodes would have been enough for the whole duration {@code removeAfter}, the cluster removes the
+ *       surplus nodes by draining them. Enough nodes remain to keep utilisation at or below {@link #SLACK} times the
+ *       target. Without this margin, the cluster might need a new node right after removing a node.
  *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
  *       duration {@code addAfter}.
- *   <li>The cluster makes no decisions based on load while a node is joining, draining or unreachable, or during the
- *       {@code cooldown} after the set of nodes has changed. However, if a running drain would leave fewer nodes than
- *       the minimum, the cluster requests a new node without waiting for the drain to end.
+ *   <li>The cluster postpones scaling decisions that are based on load while any node is joining, being drained or
+ *       unreachable. The cluster also postpones these decisions during the {@code cooldown} that follows a change in
+ *       the set of nodes. A request to keep the minimum number of nodes does not wait for a drain. If a running drain
+ *       would leave fewer than {@code minNodes} nodes, the cluster requests a new node before the drain ends.
  * </ul>
  *
  * @param operationsPerNode the number of operations per second that one node can handle, measured with the
  *     application's workload and hardware
- * @param targetUtilisation the share of that capacity that should be in use, greater than 0 and at most 1
+ * @param targetUtilisation the share of the nodes' capacity that should be in use, greater than 0 and at most 1
  * @param minNodes the minimum number of nodes; the cluster also does not shrink below its replication factor
  * @param maxNodes the maximum number of nodes
  * @param addAfter how long utilisation must be too high before nodes are added
@@ -44,7 +45,10 @@ public record ScalingPolicy(
         Duration removeAfter,
         Duration cooldown) {
 
-    /** The highest utilisation that removing nodes may result in, as a fraction of the target utilisation. */
+    /**
+     * The safety margin for removing nodes. The cluster removes nodes only if utilisation afterwards is at most this
+     * factor times the target utilisation.
+     */
     public static final double SLACK = 0.85;
 
     /**
@@ -52,7 +56,7 @@ public record ScalingPolicy(
      *
      * @param operationsPerNode the number of operations per second that one node can handle, measured with the
      *     application's workload and hardware
-     * @param targetUtilisation the share of that capacity that should be in use, greater than 0 and at most 1
+     * @param targetUtilisation the share of the nodes' capacity that should be in use, greater than 0 and at most 1
      * @param minNodes the minimum number of nodes; the cluster also does not shrink below its replication factor
      * @param maxNodes the maximum number of nodes
      * @param addAfter how long utilisation must be too high before nodes are added
@@ -81,9 +85,14 @@ public record ScalingPolicy(
     }
 
     /**
-     * Creates a policy with default settings. The target utilisation is 60 % of the nodes' capacity. Nodes are added
-     * when utilisation has been too high for 30 seconds, and removed when it has been too low for 5 minutes. After each
-     * change, the cluster waits 2 minutes before it makes another.
+     * Creates a policy with these default settings:
+     *
+     * <ul>
+     *   <li>The target utilisation is 60 % of the nodes' capacity.
+     *   <li>Nodes are added after utilisation has been too high for 30 seconds.
+     *   <li>Nodes are removed after utilisation has been too low for 5 minutes.
+     *   <li>After each change, the cluster waits 2 minutes before the next change.
+     * </ul>
      *
      * @param operationsPerNode the number of operations per second that one node can handle
      * @param minNodes the minimum number of nodes, at least 1

@@ -20,13 +20,18 @@ import java.util.Optional;
  * });
  * }</pre>
  *
- * <p>All reads see a consistent snapshot, together with the transaction's own writes. Writes are buffered until the
- * transaction commits. Each read of a new key waits for a response from the key's shard, so {@link #getAll} is the
- * fastest way to read many keys. If a read finds that the data read earlier has changed, the read aborts the attempt
- * with a {@link java.util.concurrent.CancellationException}, and the body runs again.
+ * <p>All reads of a transaction see one consistent snapshot, plus the transaction's own writes. Writes are buffered
+ * until the transaction commits.
  *
- * <p>The methods throw {@link InvalidRequestException} if the transaction exceeds {@link #MAX_KEYS} or
- * {@link #MAX_BYTES}, and {@link IllegalStateException} if they are called after the body has returned.
+ * <p>The first read of each key in a transaction waits for a response from the key's shard. To read many keys,
+ * {@link #getAll} is therefore faster than separate reads.
+ *
+ * <p>A read may discover that another operation has changed data that the transaction read earlier. The read then
+ * throws a {@link java.util.concurrent.CancellationException} to abort the attempt, and the transaction's body runs
+ * again.
+ *
+ * <p>The methods of a transaction throw {@link InvalidRequestException} if the transaction exceeds {@link #MAX_KEYS} or
+ * {@link #MAX_BYTES}. After the transaction's body has returned, the methods throw {@link IllegalStateException}.
  */
 public interface Transaction {
     /** The maximum number of distinct keys that a transaction may read or write. */
@@ -84,8 +89,8 @@ public interface Transaction {
     }
 
     /**
-     * Reads the value of a key together with its version and expiry time. A value that has been written but not
-     * committed yet has the version 0, and its expiry time is an estimate.
+     * Reads the value of a key together with the version and the expiry time. If this transaction has itself written
+     * the key, the value is not committed yet. In that case, the version is 0 and the expiry time is an estimate.
      *
      * @param key the key to read
      * @return the value, or an empty optional if the key does not exist
@@ -96,8 +101,9 @@ public interface Transaction {
     }
 
     /**
-     * Reads the version, value length and expiry of a key, without needing to transfer its value. A value that has been
-     * written but not committed yet has the version 0, and its expiry time is an estimate.
+     * Reads the version, value length and expiry of a key, without needing to transfer the value. If this transaction
+     * has itself written the key, the value is not committed yet. In that case, the version is 0 and the expiry time is
+     * an estimate.
      *
      * @param key the key to read
      * @return the metadata, or an empty optional if the key does not exist
@@ -111,9 +117,12 @@ public interface Transaction {
      * Reads the first entries of a range within one partition. The result includes the transaction's own puts and
      * deletes.
      *
-     * <p>The transaction commits only if nobody else has added, changed or removed an entry in the part of the range
-     * that was read. If the result has {@code limit} entries, that part ends with the last of them. Otherwise it is the
-     * whole range. Each distinct start of a range counts as one key towards {@link #MAX_KEYS}.
+     * <p>The transaction commits only if no other operation has added, changed or removed an entry in the part of the
+     * range that was read. If {@code list} returns {@code limit} entries, that part ends at the last returned entry. If
+     * {@code list} returns fewer entries, that part is the whole range.
+     *
+     * <p>Range reads count towards {@link #MAX_KEYS}. Each distinct position at which a range read starts counts as one
+     * key.
      *
      * @param <K> the type of the range's keys
      * @param <V> the type of the range's values
@@ -195,8 +204,8 @@ public interface Transaction {
     void delete(Bytes key);
 
     /**
-     * Deletes a key, and reports a last value to watches. A watch sees a put of the tombstone followed by the deletion,
-     * and can thereby tell why the key was deleted. No read ever returns the tombstone.
+     * Deletes a key, and tells watches why the key was deleted. The reason is passed as a value, the tombstone. A watch
+     * first sees a put of the tombstone and then the deletion. Only watches see the tombstone; a read never returns it.
      *
      * @param key the key to delete
      * @param tombstone the value that watches see before the deletion

@@ -3,8 +3,14 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when the shard's leader or a majority of its replicas could not be reached within the timeout, or when the
- * local node is closed or has failed. The operation had no effect. Retry later or through another node.
+ * Thrown when the cluster could not serve an operation. The operation had no effect. Retry later or through another
+ * node. The possible causes are:
+ *
+ * <ul>
+ *   <li>The shard's leader could not be reached within the timeout.
+ *   <li>A majority of the shard's replicas could not be reached within the timeout.
+ *   <li>The local node is closed or has failed.
+ * </ul>
  */
 public final class UnavailableException extends NotAppliedException {
 

@@ -2,7 +2,7 @@ package io.elastickv.api;
 
 /**
  * Converts between {@link Bytes} and arrays without copying, for performance-critical code such as protocol adapters.
- * The caller must ensure that an array is never modified after being passed to or returned from this class.
+ * Never modify an array that you have passed to this class or received from this class.
  */
 public final class UnsafeBytes {
 

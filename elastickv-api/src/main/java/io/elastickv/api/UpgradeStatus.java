@@ -11,7 +11,8 @@ import java.util.TreeMap;
  * @param activeVersion the cluster version in use; a node that supports only an older version cannot take part in the
  *     cluster
  * @param held whether {@link ClusterAdmin#holdUpgrade} is keeping the cluster at the active version
- * @param nodeVersions the latest version that each connected node allows the cluster to activate, by node name
+ * @param nodeVersions for each connected node, the highest cluster version that the node allows the cluster to use. The
+ *     map's keys are node names.
  */
 public record UpgradeStatus(int activeVersion, boolean held, Map<String, Integer> nodeVersions) {
     /**
@@ -20,7 +21,8 @@ public record UpgradeStatus(int activeVersion, boolean held, Map<String, Integer
      * @param activeVersion the cluster version in use; a node that supports only an older version cannot take part in
      *     the cluster
      * @param held whether {@link ClusterAdmin#holdUpgrade} is keeping the cluster at the active version
-     * @param nodeVersions the latest version that each connected node allows the cluster to activate, by node name
+     * @param nodeVersions for each connected node, the highest cluster version that the node allows the cluster to use.
+     *     The map's keys are node names.
      */
     public UpgradeStatus {
         nodeVersions = Collections.unmodifiableMap(new TreeMap<>(nodeVersions));

@@ -18,23 +18,34 @@ import java.util.function.Consumer;
  * });
  * }</pre>
  *
- * <p>The changes to each key are delivered in order and exactly once, even when leaders change or shards split, merge
- * or move. Changes to different keys have no defined order. The cluster keeps a limited history of changes. A
- * subscriber that needs changes that are no longer in the history receives {@link Change.Kind#RESET} and the current
- * state, so changes are never skipped silently.
+ * <p>A watch delivers the changes to each key in order and exactly once. This guarantee survives leader changes and the
+ * splitting, merging and moving of shards. Changes to different keys have no defined order.
  *
- * <p>Unless {@link #from} or {@link #withState} is used, a subscriber starts at the time of its subscription.
- * {@code listen} and {@code subscribe} then block until the watch is registered in the cluster, and every later write
- * is delivered.
+ * <p>The cluster keeps only a limited history of changes. If a subscriber needs changes that are no longer in the
+ * history, the subscriber receives {@link Change.Kind#RESET} followed by the current values. Changes are therefore
+ * never skipped silently.
  *
- * <p>If the cluster is unavailable, for example because it has not formed yet, {@code listen} and {@code subscribe}
- * block until the request timeout expires and then return without an exception. Later calls during the same outage
- * return immediately. As soon as the cluster is available, each of these subscribers first receives the current values
- * of the watched keys, as with {@link #withState}.
+ * <p>By default, a subscriber receives the changes that happen after it subscribes. {@code listen} and
+ * {@code subscribe} block until the watch is registered in the cluster, and every later write is delivered. To choose a
+ * different starting point, use {@link #from} or {@link #withState}.
+ *
+ * <p>Subscribing also succeeds while the cluster is unavailable, for example before the cluster has formed. The first
+ * call of {@code listen} or {@code subscribe} blocks until the request timeout expires, and then returns normally.
+ * Later calls during the same outage return immediately.
+ *
+ * <p>A subscriber that subscribed during an outage starts as soon as the cluster is available. The subscriber first
+ * receives the current values of the watched keys, as with {@link #withState}.
  *
  * <p>A subscriber is called on the node's callback executor, with one event at a time. A slow subscriber never delays
- * writers. A subscription survives outages of any length. It fails only if the node is closed or fails, if a key or
- * value cannot be decoded (see {@link #skipUnreadable}), or if the subscriber throws (see {@link #continueOnError()}).
+ * writers.
+ *
+ * <p>A subscription survives outages of any length, and fails only in these cases:
+ *
+ * <ul>
+ *   <li>The node is closed or fails.
+ *   <li>A key or value cannot be decoded. To skip such changes instead, use {@link #skipUnreadable}.
+ *   <li>The subscriber throws an exception. To continue instead, use {@link #continueOnError()}.
+ * </ul>
  *
  * <p>A watch is immutable and thread-safe, and can have any number of subscribers.
  *
@@ -83,9 +94,12 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      * });
      * }</pre>
      *
-     * <p>The new watch keeps the options of this watch, but has its own history and its own cursors. Call {@link #from}
-     * after this method, with a cursor of a watch that reports previous values. During a rolling upgrade from a release
-     * without this method, the new watch behaves as if the cluster were unavailable.
+     * <p>The returned watch keeps the options of this watch, but has a separate history of changes and separate
+     * cursors. To resume from a cursor, call {@code withPreviousValues} first and {@link #from} afterwards. The cursor
+     * must come from a watch that also reports previous values.
+     *
+     * <p>Older releases cannot report previous values. During a rolling upgrade from such a release, the returned watch
+     * behaves as if the cluster were unavailable.
      *
      * @return the new watch
      * @throws IllegalStateException if this watch starts at a cursor, or already reports previous values
@@ -116,8 +130,9 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
     }
 
     /**
-     * Returns a watch that reports each exception of a listener and continues with the next event. The failed event is
-     * not delivered again. By default, an exception ends the subscription. An {@link Error} always ends it.
+     * Returns a watch that keeps running when a listener throws an exception. The watch passes the exception to the
+     * handler and continues with the next event. The failed event is not delivered again. Without this option, an
+     * exception ends the subscription. An {@link Error} ends the subscription even with this option.
      *
      * <p>The option applies to {@code listen} only, because a {@link Flow.Subscriber} is not allowed to throw.
      *
@@ -144,8 +159,8 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      *
      * @param listener receives the events
      * @return the registration, which ends the subscription when it is closed
-     * @throws ElastickvException if the call has to register the watch, and the node has stopped or the calling thread
-     *     is interrupted
+     * @throws ElastickvException if the watch could not be registered in the cluster because the node has stopped or
+     *     the calling thread was interrupted. Only a call that waits for the registration throws this exception.
      */
     Registration listen(Consumer<? super Change<K, V>> listener);
 
@@ -156,8 +171,8 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      * @param listener receives the events
      * @param onError receives the failure that ended the subscription; it is not called when the registration is closed
      * @return the registration, which ends the subscription when it is closed
-     * @throws ElastickvException if the call has to register the watch, and the node has stopped or the calling thread
-     *     is interrupted
+     * @throws ElastickvException if the watch could not be registered in the cluster because the node has stopped or
+     *     the calling thread was interrupted. Only a call that waits for the registration throws this exception.
      */
     Registration listen(Consumer<? super Change<K, V>> listener, Consumer<? super Throwable> onError);
 }

@@ -1,8 +1,8 @@
 package io.elastickv.api;
 
 /**
- * A position in the stream of changes that a {@link Watch} delivers. A cursor is immutable and can be used on any node,
- * but only with a watch on the same keys as the watch that produced it.
+ * A position in the stream of changes that a {@link Watch} delivers. A cursor is immutable and can be used on any node.
+ * The watch that resumes from a cursor must cover the same keys as the watch that produced the cursor.
  *
  * <pre>{@code
  * String saved = change.cursor().text();

@@ -70,7 +70,7 @@ class KeySlotTest {
         }
     }
 
-    /** The slot of all of the key, whatever braces are in it. */
+    /** Returns the slot that results from hashing the whole key, without treating braces as a hash tag. */
     private static int wholeKey(String key) {
         return crc16(key.getBytes(UTF_8)) % KeySlot.COUNT;
     }
@@ -83,7 +83,7 @@ class KeySlotTest {
         return hashed.getBytes(java.nio.charset.StandardCharsets.ISO_8859_1);
     }
 
-    /** Bit by bit, from the definition: polynomial 0x1021, initial value 0, nothing reflected. */
+    /** Computes CRC16 bit by bit from its definition: polynomial 0x1021, initial value 0, and no bit reflection. */
     private static int crc16(byte[] bytes) {
         int crc = 0;
         for (byte b : bytes) {

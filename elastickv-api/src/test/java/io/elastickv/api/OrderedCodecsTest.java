@@ -68,7 +68,7 @@ class OrderedCodecsTest {
     private static final Comparator<OrderId> BY_ORDER =
             comparing(OrderId::customer, BY_CODE_POINT).thenComparing(OrderId::number);
 
-    /** A codec, the order that the codec promises, and keys to check the codec with. */
+    /** A test case: a codec, the sort order that the codec promises, and sample keys for checking that order. */
     private record Sample<T>(String name, Codec<T> codec, Comparator<T> order, List<T> keys) {
         Sample<T> reversed() {
             return new Sample<>("descending " + name, descending(codec), order.reversed(), keys);
@@ -232,7 +232,7 @@ class OrderedCodecsTest {
             try {
                 decoded = sample.codec().decode(Bytes.copyOf(bytes));
             } catch (IllegalArgumentException | DateTimeException e) {
-                // Only the conversion function of the codec for years may throw a DateTimeException.
+                // Only one codec may throw a DateTimeException here: the codec for years, from its conversion function.
                 assertThat(e instanceof IllegalArgumentException || key instanceof Year)
                         .isTrue();
                 rejected++;

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
-/** The small immutable types of the API: what they accept, and what they say otherwise. */
+/** Tests which arguments the small immutable types of the API accept, and the error messages for invalid arguments. */
 class ValueTypesTest {
 
     private static final Bytes KEY = Bytes.utf8("k");

@@ -4,8 +4,9 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 
 /**
- * Implemented by an {@code SSLContext} that requires a name in the peer's certificate. A TLS handshake checks only that
- * the certificate is trusted, so a server that uses such a context must call {@link #checkName} afterwards.
+ * Implemented by an {@code SSLContext} that requires the peer's certificate to contain a certain name. The TLS
+ * handshake does not check that name; the handshake checks only that the certificate is trusted. A server that uses
+ * such a context must therefore call {@link #checkName} after the handshake.
  */
 public interface PeerNameCheck {
     /**

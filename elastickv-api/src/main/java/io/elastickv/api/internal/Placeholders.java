@@ -5,21 +5,26 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Detects configuration placeholders that were not replaced by a value. Spring, Kubernetes and other tools keep the
- * literal text when a variable is undefined, and a password or other secret that consists of that text would be easy to
- * guess.
+ * Detects configuration placeholders, such as <code>${SECRET}</code>, that were not replaced by a value. If a variable
+ * is undefined, Spring, Kubernetes and other tools keep the placeholder as literal text. That text could then become a
+ * password or another secret, and would be easy to guess.
  *
- * <p>A generated password can contain text such as <code>${x}</code> by chance. To avoid rejecting such a password,
- * text in placeholder syntax counts as a placeholder in only two cases. Either the name inside it starts like an
- * ordinary word, such as {@code secret}, or the rest of the password consists only of letters, digits, white space and
- * a few common punctuation marks.
+ * <p>A randomly generated password can contain text such as <code>${x}</code> by chance, and must not be rejected for
+ * that. Text that looks like a placeholder therefore counts as a placeholder in only two cases:
+ *
+ * <ul>
+ *   <li>The name in the placeholder starts like an ordinary word, such as {@code secret}.
+ *   <li>The rest of the password does not look random: it has only letters, digits, white space and a few common
+ *       punctuation marks.
+ * </ul>
  */
 public final class Placeholders {
     private static final String NAME = "[A-Za-z_][\\w.-]*";
 
     /**
-     * Matches the variable name in forms such as {@code $NAME}. Human-chosen passwords often start with a dollar sign,
-     * so only typical variable names match: upper-case names that contain an underscore or end in SECRET or PASSWORD.
+     * Matches the variable name in a placeholder such as {@code $NAME}. The pattern is narrow, because real passwords
+     * often start with a dollar sign too. A name matches only if it is in upper case and looks like a variable. Such a
+     * name contains an underscore, or ends in SECRET or PASSWORD.
      */
     private static final String VARIABLE = "([A-Z][A-Z0-9]*(_[A-Z0-9]+)+|[A-Z]*(SECRET|PASSWORD))";
 
@@ -32,7 +37,7 @@ public final class Placeholders {
             "^\\$\\{" + NAME + "$",
             // $(NAME): Kubernetes.
             "\\$\\(" + NAME + "\\)",
-            // $(openssl rand -base64 32): a shell command that no shell has run.
+            // Matches a shell command that was never executed, such as $(openssl rand -base64 32).
             "^\\$\\([a-z]{2,} .*\\)$",
             // {{ .Values.name }}: Helm, Jinja and similar templates.
             "\\{\\{-?\\s*[.$]?" + NAME + "(\\s[^{}]*)?}}",
@@ -44,8 +49,9 @@ public final class Placeholders {
     private static final Pattern WORD = Pattern.compile("\\W+([A-Z][A-Z_]{4}|[A-Za-z][a-z._-]{4})");
 
     /**
-     * Matches text that consists only of letters, digits, white space and a few common punctuation marks. A closing
-     * brace is allowed too, because removing a nested placeholder from a value leaves its outer closing brace behind.
+     * Matches text that consists only of letters, digits, white space and a few common punctuation marks. The pattern
+     * is applied to a value after its placeholders have been removed. A closing brace is allowed too, because removing
+     * a nested placeholder leaves the outer closing brace behind.
      */
     private static final Pattern PLAIN_TEXT = Pattern.compile("[\\w\\s.:/@+=}-]*");
 

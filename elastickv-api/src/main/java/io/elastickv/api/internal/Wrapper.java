@@ -1,15 +1,19 @@
 package io.elastickv.api.internal;
 
 /**
- * An object that forwards to another object of the API, for example to measure its calls. A transaction accepts only
- * the maps and ranges of a node, and uses this interface to find them behind a wrapper.
+ * An API object that forwards its calls to another API object, for example to measure the calls. A transaction accepts
+ * only the original maps and key ranges that a node has created. If the transaction is given a wrapper, the transaction
+ * uses this interface to get the original object.
  */
 public interface Wrapper {
 
     /** Returns the object to which this wrapper forwards. */
     Object wrapped();
 
-    /** Returns the object behind all wrappers. A wrapper must have the same API type as the object that it wraps. */
+    /**
+     * Removes all layers of wrappers from an object and returns the original object. Each wrapper must implement the
+     * same API interface as the object that it wraps.
+     */
     @SuppressWarnings("unchecked")
     static <T> T unwrap(T object) {
         return object instanceof Wrapper wrapper ? unwrap((T) wrapper.wrapped()) : object;
