@@ -80,8 +80,9 @@ public final class Codecs {
      * {@link IllegalArgumentException}.
      *
      * <p>For the keys of a new map, use {@link #jsonKey} instead of {@code json}. The reason is that JSON contains
-     * braces. In a key with braces, only the text up to the first closing brace (the {@linkplain KeySlot hash tag})
-     * determines the slot. With {@code json}, keys that contain a nested object can therefore all end up in one slot.
+     * braces. In a key with braces, only the text from the first opening brace to the next closing brace (the
+     * {@linkplain KeySlot hash tag}) determines the slot. With {@code json}, keys that contain a nested object can
+     * therefore all end up in one slot.
      *
      * @param <T> the type of the objects
      * @param type the class of the objects

@@ -21,8 +21,8 @@ final class AddressList {
     /**
      * Parses strings that each contain any number of {@code host:port} addresses.
      *
-     * @throws IllegalArgumentException if an address is malformed, or if there are strings but none contains an
-     *     address, which is typical of an unset environment variable; the message names {@code field}
+     * @throws IllegalArgumentException if an address is malformed. Also thrown if strings are given but all are without
+     *     an address, as happens with an unset environment variable. The message names {@code field}.
      */
     static List<PeerAddress> parse(String field, Collection<String> texts) {
         List<PeerAddress> parsed = new ArrayList<>();
@@ -49,7 +49,8 @@ final class AddressList {
     }
 
     /**
-     * Returns the element of {@code list} that is equivalent to {@code address}, or {@code address} if there is none.
+     * Returns {@code address} in the spelling that {@code list} uses for the same address. If the list has no
+     * equivalent address, returns {@code address} unchanged.
      */
     static PeerAddress asWritten(List<PeerAddress> list, PeerAddress address) {
         if (list.contains(address)) {

@@ -13,8 +13,8 @@ public enum Durability {
     FSYNC,
     /**
      * A write is acknowledged when a majority of replicas has written it to the log, without waiting for a sync to
-     * disk. The write may still be only in the operating system's page cache. The write survives a crash of all
-     * processes, but can be lost if a majority of the machines fails at the same time.
+     * disk. An acknowledged write may therefore be only in the operating system's page cache. The write survives even
+     * if all node processes crash. The write can be lost if a majority of the machines fails at the same time.
      */
     MEMORY
 }

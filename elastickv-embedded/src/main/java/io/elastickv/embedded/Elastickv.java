@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>To form a larger cluster, give every node the same {@linkplain #seeds(String...) seeds}, which are the addresses
- * of all initial members. The nodes form the cluster on their first start and rejoin it on every later start:
+ * <p>To form a cluster of several nodes, give every node the same {@linkplain #seeds(String...) seeds}, which are the
+ * addresses of all initial members. The nodes form the cluster on the first start, and rejoin the cluster on every
+ * later start:
  *
  * <pre>{@code
  * ElastickvNode node = Elastickv.builder()
@@ -113,13 +114,18 @@ public final class Elastickv {
      * Sets the host and port at which other nodes reach this node. The address may change between starts, because a
      * node is identified by its data directory.
      *
-     * <p>If you set a {@link #bindAddress} but do not call this method, the node tells other nodes to use the host and
-     * port of the bind address. If that host is a wildcard such as {@code 0.0.0.0}, the node gives them the IP address
-     * of this machine's host name instead.
+     * <p>If you set a {@link #bindAddress} but do not call this method, other nodes are told to connect to the bind
+     * address. A wildcard host such as {@code 0.0.0.0} cannot be used for connecting. The node therefore replaces a
+     * wildcard with the IP address of this machine's host name.
      *
-     * <p>If no {@link #bindAddress} is set, the default host is 127.0.0.1. With a {@link #discovery}, it is instead the
-     * IP address of this machine's host name. The default port is {@value #DEFAULT_PORT}, except that a storage-less
-     * node takes any free port.
+     * <p>If you set neither an address nor a {@link #bindAddress}, these defaults apply:
+     *
+     * <ul>
+     *   <li>Without a {@link #discovery}, the host is 127.0.0.1.
+     *   <li>With a discovery, the host is the IP address of this machine's host name.
+     *   <li>A node that stores data uses port {@value #DEFAULT_PORT}.
+     *   <li>A storage-less node takes any free port.
+     * </ul>
      *
      * @param host a host name or an IP address, but not a wildcard address such as {@code 0.0.0.0}
      * @param port the TCP port, or 0 for any free port as described at {@link #port}
@@ -134,12 +140,16 @@ public final class Elastickv {
     /**
      * Sets only the port of the node's {@link #address}.
      *
-     * <p>With port 0, the node takes any free port at every start, and
-     * {@link io.elastickv.api.ClusterView#localAddress} returns the actual address. A data node with port 0 can run
-     * alone, {@linkplain #join(String...) join} a cluster, or use a {@link #discovery}. Such a node cannot have
-     * {@linkplain #seeds(String...) seeds}, because the seeds list the node's own address. After a restart, the node
-     * must be able to find a running member. Only a discovery can therefore reunite a cluster in which all nodes have
-     * restarted with port 0.
+     * <p>With port 0, the node takes any free port at every start. {@link io.elastickv.api.ClusterView#localAddress}
+     * returns the actual address.
+     *
+     * <p>A data node with port 0 cannot have {@linkplain #seeds(String...) seeds}, because the seeds must include the
+     * node's own address. The node can run alone, {@linkplain #join(String...) join} a cluster, or use a
+     * {@link #discovery}.
+     *
+     * <p>After a restart, a node with port 0 has a new address and must itself find a running member. If all nodes use
+     * port 0 and restart together, no node knows the new addresses. The nodes can then find each other only through a
+     * discovery.
      *
      * @param port the TCP port, or 0 for any free port
      * @return this builder
@@ -188,13 +198,13 @@ public final class Elastickv {
     }
 
     /**
-     * Makes the node join an existing cluster instead of forming a new cluster. One running member is enough to admit
-     * the node, so list several members in case some are down. A data node cannot have both this setting and
+     * Makes the node join an existing cluster instead of forming a new cluster. The node needs to reach only one of the
+     * listed members. List several members in case some are down. A data node cannot have both this setting and
      * {@linkplain #seeds(String...) seeds}.
      *
-     * <p>The cluster assigns replicas to the node after the node has joined. On later starts, the node finds its
-     * cluster from the information in its data directory. The cluster keeps its number of shards and its replication
-     * factor; this node's settings for them are ignored.
+     * <p>After the node has joined, the cluster assigns replicas to the node. On later starts, the node finds the
+     * cluster from the information in the data directory. A joining node's settings for the number of shards and the
+     * replication factor are ignored, because the cluster already has these values.
      *
      * @param addresses the addresses of members as {@code host:port}; one string may contain several addresses
      *     separated by commas
@@ -238,9 +248,9 @@ public final class Elastickv {
      * Sets the source from which the node learns the current addresses of the other nodes. With a discovery, the nodes
      * find each other even if all their addresses change at the same time.
      *
-     * <p>A node that has an empty data directory and no {@linkplain #seeds(String...) seeds} joins the cluster that it
-     * discovers. If the node has the name of a member that is gone, the node replaces that member. To start a new
-     * cluster, also set a {@link #founder}.
+     * <p>If a node has an empty data directory and no {@linkplain #seeds(String...) seeds}, the node joins the cluster
+     * that the discovery finds. If the new node has the same name as a member that is gone, the new node replaces that
+     * member. To start a new cluster, also set a {@link #founder}.
      *
      * @param source provides the current addresses of the data nodes
      * @return this builder
@@ -251,12 +261,15 @@ public final class Elastickv {
     }
 
     /**
-     * Names the one node that may create a new cluster if its {@link #discovery} finds no existing cluster. A typical
-     * founder is the first pod of a StatefulSet. Set the same name on all nodes.
+     * Names the founder, which is the only node that may create a new cluster. The founder does so only if its
+     * {@link #discovery} finds no existing cluster. A typical founder is the first pod of a StatefulSet. Set the same
+     * name on all nodes.
      *
-     * <p>At first, the founder (the node that created the cluster) serves requests alone. The shards gain replicas as
-     * other nodes join. By default, there is no founder, so that no cluster is created by mistake. This setting
-     * requires a {@link #discovery} and cannot be combined with {@code seeds} or {@code join}.
+     * <p>After creating a cluster, the founder serves requests alone at first. The shards gain more replicas as other
+     * nodes join.
+     *
+     * <p>By default, no node is a founder, so that no cluster is created by mistake. Setting a founder requires a
+     * {@link #discovery}, and cannot be combined with {@code seeds} or {@code join}.
      *
      * @param nodeName the {@link #name} of the founding node
      * @return this builder
@@ -292,11 +305,12 @@ public final class Elastickv {
     }
 
     /**
-     * Sets an upper limit for the cluster version, which is the number that determines which features the nodes may
-     * use. The default is the latest version that this library supports. Like
-     * {@link io.elastickv.api.ClusterAdmin#holdUpgrade}, a limit keeps a rollback to an older release possible. The
-     * first release does not support {@code holdUpgrade}, so set the limit to 1 if you may need to roll back to that
-     * release.
+     * Sets an upper limit for the cluster version, the number that determines which features the nodes may use. The
+     * default is the latest version that this library supports.
+     *
+     * <p>Limiting the cluster version keeps a rollback to an older release possible, as
+     * {@link io.elastickv.api.ClusterAdmin#holdUpgrade} does. The first release of Elastickv does not support
+     * {@code holdUpgrade}. If you may need to roll back to that release, set the limit to 1.
      *
      * @param version the latest cluster version that may be activated, at least 1
      * @return this builder
@@ -307,9 +321,9 @@ public final class Elastickv {
     }
 
     /**
-     * Sets the node's zone. A zone is a group of nodes that can fail together, such as a rack or a data center. The
-     * replicas of a shard are placed in different zones if there are enough zones. By default, the node counts as a
-     * zone of its own.
+     * Sets the node's zone. A zone is a group of nodes that can fail together, such as a rack or a data center. If
+     * there are enough zones, the replicas of a shard are placed in different zones. By default, each node counts as a
+     * separate zone.
      *
      * @param name up to 64 letters, digits, dots, underscores or hyphens, starting with a letter or a digit; empty for
      *     no zone
@@ -321,9 +335,9 @@ public final class Elastickv {
     }
 
     /**
-     * Sets the directory in which the node stores its data. The directory is created if it does not exist. This setting
-     * is required unless the node is {@link #storageless}. There is no default, so data never goes to a temporary
-     * directory by accident.
+     * Sets the directory in which the node stores data. A missing directory is created. Every node except a
+     * {@link #storageless} node needs this setting. There is deliberately no default, so that data never goes to a
+     * temporary directory by accident.
      *
      * @param directory the data directory; a leading {@code ~} stands for the user's home directory
      * @return this builder
@@ -334,9 +348,9 @@ public final class Elastickv {
     }
 
     /**
-     * Makes this a storage-less node, which stores no data and only routes operations to the members that do. The node
-     * finds the cluster through {@link #seeds(String...) seeds}, {@link #join(String...) join} or a {@link #discovery}.
-     * The addresses of some of the members are enough.
+     * Makes this a storage-less node, which stores no data and only forwards operations to the cluster's members. The
+     * node finds the cluster through {@link #seeds(String...) seeds}, {@link #join(String...) join} or a
+     * {@link #discovery}. The list of addresses does not have to include all members.
      *
      * @return this builder
      */
@@ -358,9 +372,11 @@ public final class Elastickv {
     }
 
     /**
-     * Sets the number of replicas of each shard in a new cluster. A cluster with fewer data nodes keeps one replica on
-     * each of them. Use the same value on all initial members. The default is 3. To change the value in an existing
-     * cluster, call {@link io.elastickv.api.ClusterAdmin#setReplicationFactor}.
+     * Sets the number of replicas of each shard in a new cluster. The default is 3. Use the same value on all initial
+     * members. If the cluster has fewer data nodes than this number, each shard has one replica on every data node.
+     *
+     * <p>To change the number of replicas in an existing cluster, call
+     * {@link io.elastickv.api.ClusterAdmin#setReplicationFactor}.
      *
      * @param count the number of replicas per shard, from 1 to 7
      * @return this builder
@@ -394,10 +410,12 @@ public final class Elastickv {
     }
 
     /**
-     * Sets how much memory the whole process may use. When the stored data approaches this limit, writes to the node's
-     * shards are rejected with {@link io.elastickv.api.OverloadedException}. If values are kept on the heap, writes are
-     * also rejected when the data approaches the maximum heap size. The default is the memory limit of the container,
-     * or else the machine's memory.
+     * Sets how much memory the whole process may use. The default is the memory limit of the container. Without such a
+     * limit, the default is the machine's memory.
+     *
+     * <p>When the stored data approaches the memory limit, writes to the node's shards are rejected with
+     * {@link io.elastickv.api.OverloadedException}. If values are kept on the heap, writes are also rejected when the
+     * data approaches the maximum heap size.
      *
      * @param bytes the limit in bytes, at least 64 MiB
      * @return this builder
@@ -408,11 +426,12 @@ public final class Elastickv {
     }
 
     /**
-     * Sets how long the changes of watched keys are kept. The history contains overwritten and deleted values, so this
-     * setting also limits how long such values stay in memory. A watcher that needs an older change receives
-     * {@link io.elastickv.api.Change.Kind#RESET}. If the nodes of a shard have different settings, the shortest age
-     * applies. The setting takes effect once cluster version 3 is active, and has no effect on a storage-less node. The
-     * default is 1 hour.
+     * Sets how long the cluster keeps the history of changes to watched keys. The default is 1 hour. A subscriber that
+     * needs an older change receives {@link io.elastickv.api.Change.Kind#RESET}. The history contains overwritten and
+     * deleted values, so this setting also limits how long such values stay in memory.
+     *
+     * <p>If the nodes of a shard have different settings for the history's age, the shortest age applies. The setting
+     * has no effect on a storage-less node, or before cluster version 3 is active.
      *
      * @param age the maximum age, from 1 second to 365 days
      * @return this builder
@@ -435,9 +454,9 @@ public final class Elastickv {
     }
 
     /**
-     * Sets the minimum time that a shard's replicas wait for a message from their leader before they elect a new
-     * leader. If the leader's process exits, the replicas notice that sooner. A timeout shorter than the longest JVM
-     * pause causes unnecessary elections. The default is 1 second.
+     * Sets the minimum time that a shard's followers wait for a message from the leader before starting an election.
+     * The default is 1 second. If the leader's process exits, the followers notice the exit without waiting for this
+     * timeout. A timeout that is shorter than the longest JVM pause causes unnecessary elections.
      *
      * @param timeout the timeout, from 100 milliseconds to 1 minute
      * @return this builder
@@ -448,24 +467,28 @@ public final class Elastickv {
     }
 
     /**
-     * Lets a leader answer linearizable reads immediately while it holds a leader lease. By default, the node makes no
-     * assumptions about clocks, and each read waits until a majority of replicas has confirmed the leader (a ReadIndex
-     * round). Concurrent reads share one such round.
+     * Lets a leader answer linearizable reads immediately while the leader holds a leader lease.
+     *
+     * <p>Without this setting, the node makes no assumptions about clocks. Each read then waits until a majority of
+     * replicas has confirmed the leader, as in Raft's ReadIndex protocol. Concurrent reads share one confirmation.
      *
      * <p><b>Leader leases assume that the rates of the nodes' monotonic clocks differ by at most 10 %.</b> Hardware
-     * clocks are far more accurate than that. A wrong time of day or a paused process does no harm. However, the clock
-     * of a virtual machine may stop while the machine is suspended, migrated or restored from a snapshot. When such a
-     * machine resumes, its node may briefly return stale values. Writes are safe in every case.
+     * clocks are far more accurate than that. A wrong time of day or a paused process does no harm.
      *
-     * <p>Enable this setting on all nodes. A node without the setting does not grant leases, and a leader without a
-     * lease from a majority falls back to ReadIndex rounds.
+     * <p>Leader leases are at risk on virtual machines, whose clock may stop while the machine is suspended, migrated
+     * or restored from a snapshot. When such a machine resumes, reads on its node may briefly return stale values.
+     * Writes are safe in every case.
      *
-     * <p>A lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds. Leases make failover after a
-     * leader's crash up to half a second longer: the other replicas must wait for the lease to expire, and then
-     * campaign one after another to avoid a split vote.
+     * <p>Enable lease reads on all nodes, because a node without the setting grants no leases. If a leader has no lease
+     * from a majority, each read again waits for a majority to confirm the leader (ReadIndex).
      *
-     * <p>With this setting, a node also does not vote during the first 0.3 seconds after its start, because a lease
-     * that it granted before a restart may still be running.
+     * <p>A leader lease lasts 30 % of the {@link #electionTimeout}, but at most 0.3 seconds.
+     *
+     * <p>Leader leases make the failover after a leader's crash up to half a second longer. The followers must first
+     * wait for the lease to expire. The followers then campaign one after another, to avoid a split vote.
+     *
+     * <p>With lease reads, a node does not vote in elections during the first 0.3 seconds after starting. Before the
+     * restart, the node may have granted a leader lease that is still valid.
      *
      * @return this builder
      */
@@ -500,9 +523,9 @@ public final class Elastickv {
     }
 
     /**
-     * Sets how many bytes of keys and values the operations in flight may hold before further operations are rejected.
-     * The default is one eighth of the usable heap, but at most 256 MiB. The usable heap is the maximum heap size minus
-     * 64 MiB.
+     * Limits the total size of the keys and values in the operations that are in flight. At the limit, further
+     * operations are rejected. The default is one eighth of the usable heap, but at most 256 MiB. The usable heap is
+     * the maximum heap size minus 64 MiB.
      *
      * <p>If {@code bytes} exceeds one quarter of the usable heap, the node uses that quarter as the limit and logs a
      * warning. The reason is that processing an operation takes heap beyond the operation's keys and values.
@@ -517,8 +540,9 @@ public final class Elastickv {
 
     /**
      * Sets the executor that completes futures and calls listeners. By default, the node uses its own daemon threads.
-     * The node also uses those threads for a task that the executor rejects or would run directly on the submitting
-     * thread.
+     *
+     * <p>The node's own threads also take over a task in two cases: the executor rejects the task, or the executor
+     * would run the task directly on the submitting thread.
      *
      * @param executor the executor for callbacks; shut it down only after closing the node
      * @return this builder
@@ -531,10 +555,12 @@ public final class Elastickv {
     /**
      * Lets the node resume service even though acknowledged writes may have been lost.
      *
-     * <p>With {@link Durability#MEMORY}, a node can lose acknowledged writes if its machine crashes or loses power.
-     * Such a node does not take part in elections until it has recovered those writes from the leader. If all machines
-     * of a cluster lose power at the same time, no leader is left to recover from. In that case, start all nodes once
-     * with this setting. Writes that had not reached a disk are lost, and the replicas agree on the remaining data.
+     * <p>With {@link Durability#MEMORY}, a node can lose acknowledged writes if the machine crashes or loses power.
+     * After such a loss, the node stays out of elections until it has recovered the writes from the leader.
+     *
+     * <p>If all machines lose power at the same time, every node waits for a leader and no leader can be elected. In
+     * that case, start all nodes once with {@code acceptMemoryLoss}. The writes that had not reached a disk are lost,
+     * and the replicas agree on the remaining data.
      *
      * @return this builder
      */
@@ -548,10 +574,14 @@ public final class Elastickv {
      * entries after the checkpoint, and the checkpoint allows older entries to be deleted. Smaller values make restarts
      * faster but cause more disk writes.
      *
-     * <p>A replica writes a checkpoint when its log has grown by at least {@code minimumBytes} and by at least the size
-     * of its last checkpoint. A replica also writes a checkpoint when the log that all replicas of the node share is
-     * larger than {@code logLimitBytes} and the oldest part of that log cannot be deleted because this replica still
-     * needs it.
+     * <p>A replica writes a checkpoint in two situations:
+     *
+     * <ul>
+     *   <li>The replica's log has grown enough since the last checkpoint. The growth must be at least
+     *       {@code minimumBytes}, and also at least the size of that checkpoint.
+     *   <li>The node's log, which all its replicas share, exceeds {@code logLimitBytes}, and this replica still needs
+     *       the oldest part. After the checkpoint, the replica no longer keeps that part from being deleted.
+     * </ul>
      *
      * @param minimumBytes the minimum growth of a replica's log between checkpoints, in bytes; the default is 16 MiB
      * @param logLimitBytes the size of the node's log, in bytes, above which even idle replicas write checkpoints; the
@@ -582,9 +612,11 @@ public final class Elastickv {
     }
 
     /**
-     * Sets when the cluster redistributes load across its nodes. Use the same value on all nodes, because the setting
-     * of the node that currently leads the catalog (the Raft group that stores the cluster's metadata) applies to the
-     * whole cluster. The default is {@link LoadSpreading#WHEN_SATURATED}.
+     * Sets when the cluster redistributes load across the nodes. The default is {@link LoadSpreading#WHEN_SATURATED}.
+     *
+     * <p>Use the same load spreading setting on all nodes. The whole cluster follows the setting of one node, and that
+     * node can change. The deciding node is the current leader of the catalog, the Raft group that stores the cluster's
+     * metadata.
      *
      * @param when the condition under which load is redistributed
      * @return this builder
@@ -595,12 +627,12 @@ public final class Elastickv {
     }
 
     /**
-     * Enables automatic scaling. The cluster decides when it needs more or fewer nodes, and the application starts and
-     * stops those nodes through the provisioner. By default, the cluster's size changes only when you start or drain
-     * nodes.
+     * Enables automatic scaling. The cluster decides when more or fewer nodes are needed, and calls the provisioner.
+     * The provisioner is your code that starts and stops the nodes. Without this setting, the cluster's size changes
+     * only when you start or drain nodes yourself.
      *
-     * <p>You can set this on several nodes or on all nodes. Only the node that currently leads the catalog (the Raft
-     * group that stores the cluster's metadata) uses its policy and provisioner.
+     * <p>You can enable scaling on several nodes or on all nodes, but only one node's policy and provisioner are used
+     * at a time. That node is the current leader of the catalog, the Raft group that stores the cluster's metadata.
      *
      * @param policy the rules for when to add and remove nodes
      * @param provisioner the application's code that starts and stops nodes
@@ -626,9 +658,9 @@ public final class Elastickv {
     }
 
     /**
-     * Replicates through another engine instead of the built-in Raft implementation. All nodes of a cluster must use
-     * the same engine, and a data directory belongs to the engine that created it. To change the engine, export a
-     * backup and import it into a new cluster.
+     * Makes the node replicate data with another engine instead of the built-in Raft implementation. All nodes of a
+     * cluster must use the same engine. A data directory works only with the engine that created the directory. To
+     * change the engine, export a backup and import the backup into a new cluster.
      *
      * @param engine the engine, such as {@code JGroupsRaft} from the module {@code elastickv-jgroups-raft}
      * @return this builder
@@ -639,9 +671,16 @@ public final class Elastickv {
     }
 
     /**
-     * Returns whether this builder has no setting that identifies the node, its data or its cluster. These settings are
-     * the name, the data directory, {@code storageless}, the host, the bind address, {@code seeds}, {@code join} and
-     * the discovery. A framework can call this method to decide whether to apply defaults for development.
+     * Returns whether this builder still lacks all settings that identify the node, the data or the cluster. A
+     * framework can use the result to decide whether to apply defaults for development. The result is false if any of
+     * these has been set:
+     *
+     * <ul>
+     *   <li>The name.
+     *   <li>The data directory or {@code storageless}.
+     *   <li>The host or the bind address.
+     *   <li>{@code seeds}, {@code join} or a discovery.
+     * </ul>
      *
      * @return true if none of these settings has been made
      */
@@ -649,12 +688,18 @@ public final class Elastickv {
         return name == null && dataDirectory == null && !storageless && !network.hasAddresses();
     }
 
-    /** Turns off the placement driver, for tests that place the replicas themselves. */
+    /**
+     * Turns off the placement driver, the component that places replicas automatically. For tests that place the
+     * replicas themselves.
+     */
     Elastickv withoutPlacementDriver() {
         return driving(NodeConfig.Driving.OFF);
     }
 
-    /** Configures the placement driver, for tests that observe the driver or shorten its timeouts. */
+    /**
+     * Configures the placement driver, the component that places replicas automatically. For tests that observe the
+     * driver or shorten its timeouts.
+     */
     Elastickv driving(NodeConfig.Driving how) {
         this.driving = how;
         return this;
@@ -701,9 +746,9 @@ public final class Elastickv {
      *
      * @return the running node, which the caller must close
      * @throws IllegalArgumentException if a setting is invalid or two settings conflict; the message names the settings
-     * @throws IllegalStateException if the port is in use, the data directory cannot be used, the stored data cannot be
-     *     read, or {@link StorageEngine#OFF_HEAP} was chosen and the JVM lacks the required flags; the message explains
-     *     how to fix the problem
+     * @throws IllegalStateException if the node cannot start, for one of four reasons. The port is in use. The data
+     *     directory cannot be used. The stored data cannot be read. {@link StorageEngine#OFF_HEAP} was chosen, but the
+     *     JVM lacks the required flags. The message explains how to fix the problem.
      */
     public ElastickvNode start() {
         return replication == null ? EmbeddedNode.start(check()) : replication.start(check());

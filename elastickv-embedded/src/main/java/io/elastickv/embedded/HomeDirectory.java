@@ -13,8 +13,8 @@ final class HomeDirectory {
     private HomeDirectory() {}
 
     /**
-     * Returns {@code path} with a leading {@code ~} expanded. A path that exists under its literal name is returned
-     * unchanged.
+     * Returns {@code path} with a leading {@code ~} expanded. If a file or directory literally has that path, including
+     * the {@code ~}, the path is returned unchanged.
      */
     static Path resolve(Path path) {
         if (!path.startsWith(TILDE) || Files.exists(path)) {

@@ -4,8 +4,8 @@ package io.elastickv.embedded;
  * Specifies when the cluster redistributes load by splitting shards, moving replicas and leaders, and relieving hot
  * keys.
  *
- * <p>Spreading load increases the total cost, because fewer operations share each log write and each message. Spreading
- * therefore pays off only when a node has reached its capacity.
+ * <p>Spreading load over more shards and nodes increases the total work, because fewer operations are batched into each
+ * log write and each message. Spreading therefore pays off only when a node has reached its capacity.
  *
  * @see Elastickv#spreadLoad
  */

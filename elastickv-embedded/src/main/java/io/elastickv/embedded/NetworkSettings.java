@@ -45,8 +45,8 @@ final class NetworkSettings {
         boolean storageless = directory == null;
         PeerAddress address = address(storageless);
         if (directory != null) {
-            // A node that is already a member may restart at a new address without updating its seeds and join
-            // settings. The address of such a node is therefore not checked against those settings.
+            // Compare the node's address with the seeds and join settings only if the node is new. An existing member
+            // may restart at a new address without updating those settings.
             SettingChecks.members(NodeDirectory.hasCluster(directory) ? null : address, seeds, join);
         }
         List<PeerAddress> contacts = storageless
@@ -101,7 +101,10 @@ final class NetworkSettings {
         return AddressList.asWritten(seeds, new PeerAddress(actualHost, actualPort));
     }
 
-    /** Rejects the settings with which other nodes could not find a data node that takes any free port. */
+    /**
+     * Checks the settings of a data node that uses port 0 and therefore takes any free port. Rejects settings under
+     * which the other nodes could not find the node.
+     */
     private void checkFreePort(int actualPort) {
         if (actualPort != 0 && bindAddress != null && bindAddress.port() == 0) {
             throw new IllegalArgumentException("port = " + actualPort + " and bindAddress = " + bindAddress

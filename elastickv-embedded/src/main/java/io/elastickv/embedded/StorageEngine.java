@@ -9,8 +9,8 @@ public enum StorageEngine {
     /**
      * Keeps values outside the Java heap, in Chronicle Map. This engine needs the JVM flags
      * {@code --add-opens=java.base/java.lang.reflect=ALL-UNNAMED} and
-     * {@code --add-opens=java.base/java.lang=ALL-UNNAMED}, and is the default if they are present. If you choose this
-     * engine explicitly and the flags are missing, the node fails to start with a message that names them.
+     * {@code --add-opens=java.base/java.lang=ALL-UNNAMED}. If both flags are present, this engine is the default. If
+     * you choose this engine without the flags, the node fails to start, and the error message names the flags.
      */
     OFF_HEAP,
     /**

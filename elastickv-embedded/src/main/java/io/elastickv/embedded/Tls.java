@@ -23,9 +23,14 @@ import javax.net.ssl.SSLContext;
  * ElastickvNode node = Elastickv.builder().name("n1").dataDirectory(data).tls(tls).start();
  * }</pre>
  *
- * <p>Another node's certificate must be trusted and within its validity period. Unless {@link #requireName} is used,
- * the certificate must also meet one of two conditions: it names the other node's host, or it has the same subject and
- * names as this node's own certificate. The second condition lets the whole cluster share one certificate.
+ * <p>A node accepts another node's certificate only if the certificate is trusted and within its validity period. By
+ * default, the certificate must also meet one of the following conditions; {@link #requireName} replaces this rule:
+ *
+ * <ul>
+ *   <li>The certificate names the other node's host.
+ *   <li>The certificate has the same subject and names as the checking node's own certificate. This condition lets the
+ *       whole cluster share one certificate.
+ * </ul>
  *
  * <p>The factory methods read their files immediately. If the files change later, new connections use the new contents.
  * Instances are immutable and thread-safe.
@@ -99,9 +104,11 @@ public final class Tls implements Supplier<SSLContext> {
     }
 
     /**
-     * Returns settings whose key is derived from a secret that all nodes share. Anyone who can reach a node's port can
-     * obtain enough data to test guesses of the secret offline, so use a random secret, such as the output of
-     * {@code openssl rand -base64 32}. Leading and trailing white space is ignored.
+     * Returns TLS settings whose key is derived from a secret that all nodes share. Leading and trailing white space in
+     * the secret is ignored.
+     *
+     * <p>Use a random secret, such as the output of {@code openssl rand -base64 32}. Anyone who can reach a node's port
+     * can obtain enough data to test guesses of the secret offline.
      *
      * @param secret the secret with which this node authenticates itself
      * @param alsoAccepted other secrets that peers may use while the cluster's secret is being changed
@@ -143,8 +150,10 @@ public final class Tls implements Supplier<SSLContext> {
 
     /**
      * Returns a copy of these settings that also accepts nodes without TLS. <b>Anyone who can reach the node's port can
-     * then join.</b> Use this method only for the first of the two rolling restarts that enable TLS in a running
-     * cluster. The Redis adapter ignores this setting.
+     * then join.</b> The Redis adapter ignores this setting.
+     *
+     * <p>Allow plain text only while you enable TLS in a running cluster. That change takes two rolling restarts: the
+     * first with this setting, and the second without it.
      *
      * @return the new settings
      */

@@ -121,9 +121,9 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // If awaitReady threw before its timeout, the node has failed. The failure listener has reported
-                // nothing, so the node failed before that listener was subscribed. The node will never become ready, so
-                // stop waiting.
+                // If awaitReady threw before its timeout, the node has failed and will never become ready, so stop
+                // waiting. The failure listener did not report this failure, because the node failed before the
+                // listener was subscribed.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -146,8 +146,8 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // startNode holds this lock, so acquiring it waits for any call of startNode in progress. The resources are
-        // already closed, so that call closes the node it started, and no further node can start.
+        // Acquire the lock of startNode, to wait for any node that is still starting. The resources are already closed,
+        // so startNode closes that node itself. No further node can start afterwards.
         synchronized (this) {
             temporaryFiles.close();
         }

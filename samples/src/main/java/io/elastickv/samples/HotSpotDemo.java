@@ -31,10 +31,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Creates hot spots and shows how the cluster resolves them. The demo runs two workloads. The first workload has a Zipf
- * distribution over the slots of one shard. The second workload sends a large share of its operations to a single slot.
- * Each workload runs first with automatic rebalancing off and then with automatic rebalancing on. The demo prints a
- * table and writes an HTML report.
+ * Creates hot spots and shows how the cluster resolves them. The demo prints a table and writes an HTML report.
+ *
+ * <p>The demo has two workloads. Each workload runs first with automatic rebalancing off, and then with automatic
+ * rebalancing on:
+ *
+ * <ul>
+ *   <li>The first workload has a Zipf distribution over the slots of one shard.
+ *   <li>The second workload sends a large share of its operations to a single slot.
+ * </ul>
  */
 @Command(
         name = "hotspot",
@@ -50,9 +55,9 @@ public final class HotSpotDemo implements Callable<Integer> {
     private static final int KEYS_OF_ONE_SLOT = 2_000;
     private static final double EXPONENT = 0.99;
     /**
-     * The share of the operations that the demo's second workload sends to a single slot. A slot cannot be split
-     * between nodes, so the load of five nodes can be balanced only if this share is at most one fifth. At exactly one
-     * fifth, a node that serves only this slot is as busy as the other nodes.
+     * The share of the operations that the demo's second workload sends to a single slot. One fifth is the largest
+     * share that five nodes can still balance, because a slot cannot be split between nodes. At this share, a node that
+     * serves only the hot slot is as busy as each other node.
      */
     private static final double PART_OF_ONE_SLOT = 0.2;
 
@@ -274,8 +279,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     }
 
     /**
-     * Returns the placement planner's reason for not balancing the load, or an empty string if it gives none. For
-     * example, when the demo runs against an existing cluster, the reason may be that no node is short of CPU.
+     * Returns the cluster's reason for not balancing the load, or an empty string if the cluster gives no reason. For
+     * example, an existing cluster may report that no node is short of CPU.
      */
     private static String whyNot(ClusterView cluster) {
         return cluster.plan(TIMEOUT).notDone().stream()
@@ -286,8 +291,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     }
 
     /**
-     * Records samples for at most {@code most}. If {@code untilEven} is set, returns true as soon as the load has been
-     * even for three seconds.
+     * Records samples until the duration {@code most} has elapsed. If {@code untilEven} is set, stops early and returns
+     * true once the load has been balanced for three seconds.
      */
     private boolean watch(Recorder recorder, Storm storm, Duration most, boolean untilEven)
             throws InterruptedException {

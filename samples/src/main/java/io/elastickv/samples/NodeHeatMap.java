@@ -25,7 +25,10 @@ final class NodeHeatMap {
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(3);
     private static final String INK = "#1f2328";
 
-    /** The color at index {@code i} is for loads from {@code LOWER_BOUNDS[i]} times the mean up to the next bound. */
+    /**
+     * The colors of the load ranges. Color {@code i} covers the loads from {@code LOWER_BOUNDS[i]} up to the next
+     * bound. The bounds are multiples of the mean load.
+     */
     private static final List<String> COLORS =
             List.of("#f3f7fb", "#d3e5f2", "#a6cbe3", "#fdc171", "#f08040", "#cb2f27", "#7f0d1c");
 
@@ -49,13 +52,14 @@ final class NodeHeatMap {
     }
 
     /**
-     * Returns the heat map as an SVG document. Each entry of {@code notes} is drawn as a labeled vertical line at its
-     * point in time. A note is left out if it precedes the first load measurement. Entries of {@code notes} and
-     * {@code operations} that lie outside the picture's time span are left out too.
+     * Returns the heat map as an SVG document. Each entry of {@code notes} is drawn as a labeled vertical line at the
+     * note's time. Notes and operations outside the picture's time span are left out. Notes from before the first load
+     * measurement are left out too.
      *
      * @param title the heading of the picture
-     * @param loads for each node, its load as a multiple of the mean, ordered by time; a sample is drawn from the time
-     *     of the previous sample, unless there is a gap of more than three seconds
+     * @param loads the load samples of each node, ordered by time. Each load is a multiple of the mean load. A sample
+     *     normally fills the time since the previous sample. If the two samples are more than three seconds apart, the
+     *     picture shows a gap instead.
      * @param notes labels for vertical lines, by time
      * @param operations the operations to mark, each at the time when it ended
      */

@@ -42,12 +42,12 @@ final class Recorder {
     }
 
     /**
-     * Waits until the current one-second interval ends and records a sample. {@code before} holds the counters of the
-     * load generator {@code storm} as they were at the start of the interval.
+     * Waits until the current one-second interval ends, and records a sample. {@code storm} is the load generator.
+     * {@code before} holds the generator's counters from the start of the interval.
      */
     void second(Storm storm, Storm.Counts before) throws InterruptedException {
-        // If the caller did something else for most of the interval, start a new interval and leave a gap. Otherwise,
-        // the sample would measure only a few milliseconds.
+        // If the caller was busy elsewhere for most of the interval, the sample would cover only a few milliseconds. In
+        // that case, start a new interval and leave a gap in the chart.
         Instant called = Instant.now();
         Duration elapsed = Duration.between(previousEnd, called);
         boolean continues = !elapsed.isNegative() && elapsed.compareTo(INTERVAL.dividedBy(2)) < 0;

@@ -100,7 +100,7 @@ final class Storm {
         return random -> random.nextInt(keys);
     }
 
-    /** Returns a choice that follows Zipf's law: the probability of key n is proportional to 1/n^exponent. */
+    /** Returns a key distribution that follows Zipf's law: the probability of key n is proportional to 1/n^exponent. */
     static Choice zipf(int keys, double exponent) {
         double[] sums = new double[keys];
         double sum = 0;
@@ -116,8 +116,8 @@ final class Storm {
     }
 
     /**
-     * Returns a choice that sends the fraction {@code part} of the operations to the first {@code first} keys, and the
-     * rest to the other keys.
+     * Returns a key distribution with a hot group of keys. The hot group consists of the keys 0 to {@code first - 1},
+     * and receives the fraction {@code part} of the operations. The other keys receive the rest.
      */
     static Choice partly(double part, int first, int all) {
         return random -> random.nextDouble() < part ? random.nextInt(first) : first + random.nextInt(all - first);

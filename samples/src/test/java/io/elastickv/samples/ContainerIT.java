@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ContainerIT {
 
     /**
-     * Also a loopback address, so that traffic stays on this machine even if a node wrongly applies the foreign JGroups
-     * properties.
+     * The host in the JGroups properties that are meant for another library. The host is a loopback address, so that
+     * traffic stays on this machine even if a node wrongly uses those properties.
      */
     private static final String FOREIGN_HOST = "127.0.0.9";
 
@@ -85,7 +85,8 @@ class ContainerIT {
                 assertThat(RespConnection.once(redis, "SET", "key", "value")).isEqualTo("OK");
                 assertThat(RespConnection.once(redis + 1, "GET", "key")).isEqualTo("value");
                 assertThat(demo.err()).contains(denies ? "keeps its values on the heap" : "values off heap");
-                // The client runs on the test's JDK, which checks that both JDKs derive the same key from the secret.
+                // The client runs on the test's JDK and the demo runs on the other JDK. A successful connection proves
+                // that both JDKs derive the same key from the secret.
                 try (JarProcess client = JarProcess.client(
                         directory, "", secret, "--seeds=127.0.0.1:" + port, "--timeout=30s", "upgrade", "hold")) {
                     assertThat(client.awaitExit()).as(client.err()).isZero();

@@ -103,7 +103,7 @@ class DemoOptionsTest {
 
     @Test
     void noPasswordUnlessGiven() {
-        // The default comes from an environment variable that the build does not set.
+        // The option's default value comes from an environment variable. The build does not set that variable.
         assertThat(options().password()).isEqualTo(System.getenv("ELASTICKV_PASSWORD"));
         assertThat(options("--password", "secret").password()).isEqualTo("secret");
     }

@@ -20,12 +20,15 @@ final class FreePorts {
     private static final int LAST = FIRST + COUNT - 10;
     private static final int ATTEMPTS = 1_000;
 
-    /** A test chooses several rows before it listens on any of them, so a returned port may still appear to be free. */
+    /**
+     * The ports that this class has already handed out. A test may reserve several port ranges before listening on any
+     * port. A port that was handed out may therefore still look free.
+     */
     private static final BitSet RETURNED = new BitSet();
 
     private FreePorts() {}
 
-    /** Returns the first of {@code count} consecutive free ports, none of which was returned before. */
+    /** Finds {@code count} consecutive free ports that have not been handed out before, and returns the first port. */
     static synchronized int row(int count) throws IOException {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             int first = ThreadLocalRandom.current().nextInt(FIRST, LAST);

@@ -28,9 +28,9 @@ final class RespConnection implements AutoCloseable {
     }
 
     /**
-     * Runs one command on a new connection and returns the reply. The demo's nodes give up on a command after five
-     * seconds, which a stalled machine can exceed. Like a real client, this method then sends the command again if
-     * repeating the command is safe.
+     * Runs one command on a new connection and returns the reply. On a stalled machine, the command may exceed the
+     * five-second timeout of the demo's nodes. If the command is safe to repeat, this method then sends the command
+     * again, as a real client would.
      */
     static String once(int port, String... words) throws IOException {
         try (RespConnection connection = new RespConnection(port)) {

@@ -8,9 +8,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Rewrites the library's messages, which name builder settings and Java methods, so that they name the tool's options
- * and commands. Some messages come from other nodes as text, so the text is all that the tool has. The patterns are
- * whole phrases, so that they do not match the names of files, keys or nodes.
+ * Adapts the library's error messages to the command-line tool. The library's messages name builder settings and Java
+ * methods, and this class replaces those names with the tool's options and commands.
+ *
+ * <p>The replacement works on the message text, because some messages arrive from other nodes only as text. Each
+ * pattern is a whole phrase, so that the name of a file, key or node does not match by accident.
  */
 final class FlagNames {
 
@@ -32,7 +34,10 @@ final class FlagNames {
             "expiry", "--ttl",
             "replicas", "replication");
 
-    /** Matches a method that the jgroups-raft engine refuses, or recommends another engine for. */
+    /**
+     * Matches a Java method name in a message of the jgroups-raft engine. Such a message either rejects the method or
+     * recommends another engine for the method.
+     */
     private static final Pattern METHOD =
             Pattern.compile("^\\w+(?= is not available with)|(?<=engine supports )\\w+(?=;)");
 

@@ -28,8 +28,8 @@ final class HeatCommand implements Callable<Integer> {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
     private static final int HEADING_EVERY = 20;
     /**
-     * The minimum load, in operations per second, at which a column gets the hottest color, even if all other columns
-     * are idle.
+     * The minimum load, in operations per second, that a column needs to get the hottest color. A column with less load
+     * never gets that color, even if all other columns are idle.
      */
     private static final double LEAST_HOT = 100;
 

@@ -15,7 +15,10 @@ import picocli.CommandLine.Option;
                 + "over about three seconds.")
 final class HotCommand implements Callable<Integer> {
 
-    /** An average decays but never reaches zero. Lower rates than this one are printed as 0. */
+    /**
+     * Rates below this value are printed as 0. The reported average of an idle key or shard keeps decaying, but never
+     * reaches exactly zero.
+     */
     private static final double IDLE_OPS_PER_SECOND = 0.05;
 
     private final ClientSession session;

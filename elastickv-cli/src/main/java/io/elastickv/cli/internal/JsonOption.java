@@ -19,7 +19,10 @@ final class JsonOption {
         return json;
     }
 
-    /** Returns whether the option is among arguments that could not be parsed. */
+    /**
+     * Returns whether {@code --json} occurs in the raw arguments. This method is for command lines that could not be
+     * parsed.
+     */
     static boolean isAmong(String[] arguments) {
         return Arrays.stream(arguments)
                 .takeWhile(argument -> !argument.equals("--"))

@@ -4,8 +4,9 @@ import java.io.PrintStream;
 import java.util.List;
 
 /**
- * Prints results, errors and notices. Standard output receives only results, as text or as JSON. With JSON output, an
- * error is the result of its command. Warnings and progress always go to standard error, as text.
+ * Prints the results, errors and notices of the tool. Standard output receives only results, either as text or as JSON.
+ * In JSON mode, an error counts as the command's result and also goes to standard output. Warnings and progress always
+ * go to standard error, as text.
  */
 final class Output {
 

@@ -23,7 +23,10 @@ final class ProgressLines {
         this.nanoTime = nanoTime;
     }
 
-    /** Prints the first report of each stage, and then at most one changed report every two seconds. */
+    /**
+     * Prints a progress line. The first report of each stage is always printed. Later reports are printed only if they
+     * have changed, and at most once every two seconds.
+     */
     void report(String stage, String detail) {
         long nowNanos = nanoTime.getAsLong();
         if (!stage.equals(lastStage) || (!detail.equals(lastDetail) && nowNanos - lastNanos >= INTERVAL_NANOS)) {

@@ -50,8 +50,9 @@ public final class SecurityOptions {
     }
 
     /**
-     * Returns the secret from the command line or the environment. ELASTICKV_SHAREDSECRET is the spelling that Spring
-     * Boot prefers. A picocli default value is not used, because picocli would expand {@code $} in the secret.
+     * Returns the shared secret from the command line or the environment. The variable ELASTICKV_SHAREDSECRET is
+     * accepted because Spring Boot prefers that spelling. The variable is read here instead of through a picocli
+     * default value, because picocli would expand {@code $} in the secret.
      */
     @Nullable
     String secret(Map<String, String> environment) {

@@ -8,7 +8,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Shows the cluster version, and holds or resumes the activation of a newer version. */
+/**
+ * Shows the cluster version, which determines the features that the nodes may use. The command can also postpone the
+ * switch to a newer version, and allow the switch again.
+ */
 @Command(
         name = "upgrade",
         mixinStandardHelpOptions = true,

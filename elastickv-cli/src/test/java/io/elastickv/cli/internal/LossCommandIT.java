@@ -63,7 +63,8 @@ class LossCommandIT {
         ClientSession.Settings settings =
                 new ClientSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
-            // The short timeout limits how long each command waits for the lost majority. Joining may take longer.
+            // Each command waits in vain for the lost majority, so a short timeout keeps the test fast. The client may
+            // need longer than that timeout to join the cluster.
             ElastickvNode client = session.node();
             await().atMost(PATIENCE).until(() -> !client.cluster().shards().isEmpty());
             for (String line : List.of("go-on-without n1 n2", "go-on-without n1 n2 --accept-loss")) {

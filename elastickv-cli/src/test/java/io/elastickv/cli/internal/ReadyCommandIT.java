@@ -39,7 +39,10 @@ class ReadyCommandIT {
         return ClientCommands.commandLine(new Client(), session).execute(line.split(" "));
     }
 
-    /** On a stalled machine, a running node can miss the command's short deadline, which changes the reason. */
+    /**
+     * Repeats a command until the command is refused with the expected reason. On a stalled machine, a running node can
+     * miss the command's short deadline, and the command then reports a different reason.
+     */
     private void awaitRefusal(ClientSession session, String line, String reason) {
         await().atMost(PATIENCE)
                 .pollInSameThread()

@@ -15,7 +15,10 @@ import picocli.CommandLine;
 
 @Timeout(120)
 class SecurityOptionsTest {
-    /** An invalid secret shows that the client has read the variable, and needs no cluster. */
+    /**
+     * The test uses an invalid secret. The resulting error proves that the client has read the environment variable, so
+     * no cluster is needed.
+     */
     @ParameterizedTest
     @CsvSource({
         "ELASTICKV_SHAREDSECRET,short,at least 16 characters",

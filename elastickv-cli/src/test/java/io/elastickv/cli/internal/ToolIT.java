@@ -88,7 +88,8 @@ class ToolIT {
         try (LocalCluster closedLast = cluster;
                 JarConsole closedSecond = jar;
                 ClientSession closedFirst = session) {
-            // The statement closes the resources that were started, even if one of them fails.
+            // The try-with-resources statement closes all resources that were started, even if closing one resource
+            // fails.
         }
     }
 

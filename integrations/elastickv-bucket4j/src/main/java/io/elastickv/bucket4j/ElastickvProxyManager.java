@@ -23,8 +23,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A Bucket4j proxy manager that stores each bucket as an entry of a {@link DistributedMap} and updates the entry in a
- * transaction. Concurrent calls for one bucket wait in order and share commits. This class is thread-safe.
+ * A Bucket4j proxy manager that stores each rate-limit bucket as an entry of a {@link DistributedMap}. Each update of a
+ * bucket is a transaction. Concurrent calls for the same bucket are queued and committed together. This class is
+ * thread-safe.
  *
  * <pre>{@code
  * ElastickvProxyManager<String> buckets = ElastickvProxyManager.builder(node, "limits", Codecs.utf8())
@@ -117,13 +118,19 @@ public final class ElastickvProxyManager<K> extends AbstractCompareAndSwapBasedP
         return result;
     }
 
-    /** Bucket4j calls this method only from {@link #execute}, which this class replaces. */
+    /**
+     * Never called. Bucket4j would call this method only from its own {@link #execute}, and this class overrides
+     * {@code execute}.
+     */
     @Override
     protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
         throw new UnsupportedOperationException("Buckets are updated in transactions.");
     }
 
-    /** Bucket4j calls this method only from {@link #executeAsync}, which this class replaces. */
+    /**
+     * Never called. Bucket4j would call this method only from its own {@link #executeAsync}, and this class overrides
+     * {@code executeAsync}.
+     */
     @Override
     protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
         throw new UnsupportedOperationException("Buckets are updated in transactions.");

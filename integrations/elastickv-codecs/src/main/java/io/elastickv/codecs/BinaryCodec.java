@@ -8,8 +8,8 @@ import java.util.function.Function;
  * A codec for a binary format. After encoding a value, the codec checks that the bytes can be decoded, and rejects the
  * value if they cannot.
  *
- * <p>If an encoded key happens to contain braces, the bytes between them act as a hash tag, which alone determines the
- * key's slot. The codec logs a warning if this puts the keys into one slot.
+ * <p>An encoded key may contain braces by chance. The bytes between the braces then act as a hash tag, which alone
+ * determines the key's slot. If many keys end up in one slot for that reason, the codec logs a warning.
  */
 final class BinaryCodec<T> implements Codec<T> {
     private final String typeName;
@@ -39,8 +39,8 @@ final class BinaryCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without checking that the key can be decoded. Entries may already be stored under a key that cannot
-     * be decoded, and rejecting that key would make them unreachable.
+     * Encodes a key. Unlike a value, a key is not checked for being decodable. An entry may already be stored under an
+     * undecodable key, and rejecting the key would make that entry unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {

@@ -13,12 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The JSON codec with the default settings, which uses the Jackson version that a class is annotated for. Both versions
- * write the same JSON for all other classes. Jackson 2 is tried first, and refuses as soon as it meets a class for
- * Jackson 3. This approach also covers classes that are known only at run time, such as subtypes.
+ * The default JSON codec, which chooses between Jackson 2 and Jackson 3 according to the annotations of the encoded
+ * classes. For a class without version-specific annotations, both versions write the same JSON.
  *
- * <p>The previous release ignored the annotations of Jackson 3. The JSON without these annotations is called the legacy
- * form here. Values in the legacy form remain readable, and keys keep the legacy form so that entries are still found.
+ * <p>The codec tries Jackson 2 first. If Jackson 2 meets a class that was written for Jackson 3, the attempt fails and
+ * the codec switches to Jackson 3. Deciding during serialization also covers classes that are known only at run time,
+ * such as subtypes.
+ *
+ * <p>The previous release of Elastickv ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the
+ * JSON that results from ignoring those annotations. Values that were stored in the legacy form remain readable. Keys
+ * are still written in the legacy form, because existing entries would otherwise not be found.
  */
 final class DefaultJsonCodec<T> implements Codec<T> {
     private static final Logger LOG = LoggerFactory.getLogger(DefaultJsonCodec.class);
@@ -32,7 +36,10 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /** Null until Jackson 3 is needed, because loading Jackson 3 takes time and memory. */
     private volatile @Nullable JsonCodec<T> jackson3;
 
-    /** Saves the cost of being refused by Jackson 2 for every key. */
+    /**
+     * Set once Jackson 2 has rejected a key because of Jackson 3 annotations. Later keys skip the attempt with Jackson
+     * 2, which would only fail again.
+     */
     private volatile boolean keysHaveJackson3Annotations;
 
     private DefaultJsonCodec(Type type, boolean legacyKeys) {
@@ -55,7 +62,10 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         return new DefaultJsonCodec<>(type, true);
     }
 
-    /** Returns a codec for keys that the previous release cannot have stored, so that all annotations apply. */
+    /**
+     * Returns a key codec that applies all annotations, including those of Jackson 3. Use this codec only for keys that
+     * the previous release cannot have stored, because that release ignored Jackson 3 annotations.
+     */
     static <T> Codec<T> forNewKeys(Type type) {
         return new DefaultJsonCodec<>(type, false);
     }
@@ -73,8 +83,13 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a value whose Jackson 3 annotations cannot be applied as the previous release did. Throws the original
-     * failure if one of these annotations may be a mask, or if the value would not be read back.
+     * Encodes a value without its Jackson 3 annotations, as the previous release did. This method is the fallback after
+     * encoding with the annotations has failed. The original failure is rethrown in two cases:
+     *
+     * <ul>
+     *   <li>One of the ignored annotations might mask (hide) sensitive data.
+     *   <li>The resulting JSON would not be read back correctly.
+     * </ul>
      */
     private Bytes legacyValue(T value, IllegalArgumentException failure) {
         Bytes json;
@@ -98,7 +113,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (jackson2 == null) {
-            // The annotated codec refuses a class for Jackson 2, whose stored bytes Jackson 3 cannot reproduce.
+            // Only Jackson 3 is available. Writing the key with its annotations throws if the class was written for
+            // Jackson 2. That is intended, because Jackson 3 cannot reproduce the stored bytes of such a key.
             return legacyKey(key, requireNonNull(jackson3).write(key));
         }
         if (!keysHaveJackson3Annotations) {
@@ -119,17 +135,20 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without the annotations of Jackson 3. Not even a mask applies: stored entries would no longer be
-     * found, and different keys would get the same bytes.
+     * Encodes a key without applying its Jackson 3 annotations. Even an annotation that masks sensitive data is
+     * ignored, for two reasons. With masked keys, the existing entries would no longer be found. In addition, different
+     * keys could get the same bytes.
      *
-     * @param annotated the JSON with the annotations, if known; equal JSON needs no warning
+     * @param annotated the key's JSON with the annotations applied, or null if that JSON is unknown. If ignoring the
+     *     annotations produces the same JSON, no warning is logged.
      */
     private Bytes legacyKey(T key, byte @Nullable [] annotated) {
         Bytes stored;
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // The key cannot be stored without its annotations, so the previous release has not stored it.
+            // Encoding without the annotations failed. The previous release would have failed in the same way, so no
+            // entry is stored under the old encoding. Applying the annotations is therefore safe.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {
@@ -169,7 +188,10 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         return legacy.typeName();
     }
 
-    /** Runs an operation with one Jackson version, and again with the other version if the first one refuses. */
+    /**
+     * Runs an operation with one Jackson version. If that version rejects a class as written for the other version,
+     * runs the operation again with the other version.
+     */
     private <R> R withMatchingVersion(Function<JsonCodec<T>, R> operation) {
         JsonCodec<T> three = jackson3;
         try {

@@ -16,8 +16,9 @@ final class HashTagWarning {
     private final String typeName;
     private final String remedy;
 
-    // The hash tag of the latest binary key that had one, and the hash codes of the distinct keys that have had the
-    // same tag since it last changed. Both fields are guarded by this object's lock.
+    // lastTag is the hash tag that was most recently seen in a binary key. keysWithLastTag holds the hash codes of the
+    // distinct keys seen with that tag, and is cleared when the tag changes. Both fields are guarded by this object's
+    // lock.
     private byte[] lastTag = {};
     private final Set<Integer> keysWithLastTag = new HashSet<>();
 
@@ -27,10 +28,11 @@ final class HashTagWarning {
     }
 
     /**
-     * Logs a warning if part of a JSON key's content, other than punctuation, has no influence on the key's slot. The
-     * slot is determined only by the key's hash tag, which is the text between the first opening brace and the next
-     * closing brace. A JSON object without nested objects causes no warning, because its hash tag covers all its
-     * content.
+     * Logs a warning if only a part of a JSON key determines the key's slot. The slot depends only on the hash tag, the
+     * text between the first opening brace and the next closing brace. The warning is logged if anything other than
+     * punctuation lies outside the hash tag.
+     *
+     * <p>A flat JSON object causes no warning, because the hash tag covers the object's whole content.
      */
     void checkJson(byte[] key) {
         int open = indexOf(key, '{', 0);

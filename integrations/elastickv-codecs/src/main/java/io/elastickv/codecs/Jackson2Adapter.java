@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts a mapper of Jackson 2. */
 final class Jackson2Adapter implements JacksonAdapter {
-    /** The default settings. The mapper refuses classes that were written for Jackson 3. */
+    /** The default settings. The Jackson 2 mapper throws an exception for a class that was written for Jackson 3. */
     static final JsonClasses DEFAULT = checking(false);
 
     /** The settings of the previous release, which ignored the annotations of Jackson 3. */
@@ -41,7 +41,10 @@ final class Jackson2Adapter implements JacksonAdapter {
         this.mapper = mapper;
     }
 
-    /** Returns the settings of the previous release, except that a class that Jackson 3 may mask is refused. */
+    /**
+     * Returns settings that ignore Jackson 3 annotations, as the previous release did. However, these settings reject a
+     * class whose Jackson 3 annotations might mask (hide) sensitive data.
+     */
     static JsonClasses refusingOnlyMasks() {
         return RefusingOnlyMasks.INSTANCE;
     }

@@ -17,7 +17,10 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
-/** Makes Jackson 3 use the formats of Jackson 2 for the JDK types for which Jackson 3 has no compatibility setting. */
+/**
+ * Makes Jackson 3 write certain JDK types in the same format as Jackson 2. This class covers only the types for which
+ * Jackson 3 has no built-in compatibility setting.
+ */
 final class Jackson2Formats {
     private Jackson2Formats() {}
 

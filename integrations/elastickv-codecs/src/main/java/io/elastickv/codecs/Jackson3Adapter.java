@@ -36,7 +36,7 @@ final class Jackson3Adapter implements JacksonAdapter {
     private static final Jackson3Adapter CHECKING = withDefaults(new VersionCheck());
     private static final Jackson3Adapter IGNORING = withDefaults(new OnlyJackson2Annotations());
 
-    /** The default settings. The mapper refuses classes that were written for Jackson 2. */
+    /** The default settings. The Jackson 3 mapper throws an exception for a class that was written for Jackson 2. */
     static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
 
     /** Imitates the previous release, which used Jackson 2 and so ignored the annotations of Jackson 3. */
@@ -56,8 +56,9 @@ final class Jackson3Adapter implements JacksonAdapter {
     }
 
     /**
-     * Reads JSON that may have been written with or without the annotations of Jackson 3. The reading that recognizes
-     * more property names wins, and the annotations win a tie.
+     * Reads JSON without knowing whether Jackson 3 annotations were applied when the JSON was written. This method
+     * tries both interpretations, and chooses the interpretation that recognizes more property names. In a tie, the
+     * annotations are applied.
      */
     static @Nullable Object readEitherForm(Type type, byte[] json) {
         AtomicInteger unknown = new AtomicInteger();
@@ -191,7 +192,10 @@ final class Jackson3Adapter implements JacksonAdapter {
         }
     }
 
-    /** Hides each annotation of Jackson 3 that has no Jackson 2 counterpart on the same class. */
+    /**
+     * Makes the mapper ignore a Jackson 3 annotation unless the same class also has the corresponding Jackson 2
+     * annotation.
+     */
     private static final class OnlyJackson2Annotations extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
 

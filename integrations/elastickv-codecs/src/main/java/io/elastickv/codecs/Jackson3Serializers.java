@@ -37,7 +37,10 @@ import tools.jackson.databind.util.TokenBuffer;
 final class Jackson3Serializers extends ValueSerializerModifier {
     private static final long serialVersionUID = 1L;
 
-    /** Returns a writer that tells the set serializer its mapper, which Jackson 3 does not pass to serializers. */
+    /**
+     * Returns a writer that makes the mapper available to the serializer for sets. Jackson 3 itself does not pass the
+     * mapper to serializers.
+     */
     static ObjectWriter writerOf(ObjectMapper mapper) {
         return mapper.writer().withAttribute(Jackson3Serializers.class, mapper);
     }
@@ -136,7 +139,9 @@ final class Jackson3Serializers extends ValueSerializerModifier {
         private String textOf(Object element, SerializationContext context, JsonOrder order) {
             var alone = new Alone(usual, element);
             if (context.getAttribute(Jackson3Serializers.class) instanceof ObjectMapper mapper) {
-                // Use a separate context. A context writes an object that has an object ID in full only once.
+                // Serialize the element in a separate context, because this text is only used for sorting. A context
+                // writes an object with an object ID in full only once. With a shared context, the real output would
+                // contain only the ID.
                 return writerOf(mapper).withAttribute(JsonOrder.class, order).writeValueAsString(alone);
             }
             var text = new StringWriter();
@@ -149,7 +154,8 @@ final class Jackson3Serializers extends ValueSerializerModifier {
         @Override
         public void serializeWithType(
                 Set<?> set, JsonGenerator out, SerializationContext context, TypeSerializer types) {
-            // The JSON includes the collection's class name, so a sorted list cannot replace the set.
+            // Write the set unsorted. Here the JSON includes the collection's class name, so writing a sorted list
+            // instead of the set would record the wrong class.
             usual.serializeWithType(set, out, context, types);
         }
     }

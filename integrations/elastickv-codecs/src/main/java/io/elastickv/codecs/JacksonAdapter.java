@@ -58,7 +58,10 @@ interface JacksonAdapter {
 
     boolean isTree(@Nullable Object value);
 
-    /** Returns the message of a failure that describes a type or a limit. Other messages may contain data. */
+    /**
+     * Returns a message for a failure that is safe to show. Jackson's own message is used only if it describes a type
+     * or a limit, because other messages may contain the application's data.
+     */
     @Nullable
     String safeMessage(Throwable failure);
 }

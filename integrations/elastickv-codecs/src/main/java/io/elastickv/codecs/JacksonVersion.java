@@ -17,9 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A major version of Jackson. Both versions share the annotations in {@code com.fasterxml.jackson.annotation}, but each
- * version has its own copy of annotations such as {@code JsonSerialize} and ignores the other version's copy. This
- * class finds the annotations that a version would ignore. It loads no Jackson class, so either version may be absent.
+ * A major version of Jackson, with methods that find the annotations that this version would ignore. This class loads
+ * no Jackson class, so either version may be missing from the class path.
+ *
+ * <p>Jackson 2 and Jackson 3 share the annotations in {@code com.fasterxml.jackson.annotation}. Other annotations, such
+ * as {@code JsonSerialize}, exist once for each version. Each version ignores the annotations of the other version.
  */
 enum JacksonVersion {
     TWO(
@@ -63,21 +65,28 @@ enum JacksonVersion {
     }
 
     /**
-     * Returns the simple names of the other version's annotations on a class, its members and its supertypes. An
-     * annotation is left out if the same element also has this version's annotation of the same name.
+     * Returns the simple names of the annotations that this Jackson version would ignore because they belong to the
+     * other version. The search covers the class, its members and its supertypes. If a class or member has the same
+     * annotation for both versions, that annotation is not reported.
      */
     Set<String> ignoredIn(Class<?> type) {
         return ignored.get(type);
     }
 
-    /** Throws {@link WrongJacksonException} if this version would not treat the class as its author intended. */
+    /**
+     * Throws {@link WrongJacksonException} if the class was written for the other Jackson version, so that this version
+     * would not serialize the class as intended.
+     */
     void requireSupport(Class<?> type) {
         if (belongsToOther(type) || !ignoredIn(type).isEmpty()) {
             throw new WrongJacksonException(this, type);
         }
     }
 
-    /** Like {@link #requireSupport}, but tolerates the annotations that cannot mask a value. */
+    /**
+     * Like {@link #requireSupport}, but less strict. An annotation of the other Jackson version causes an exception
+     * only if the annotation could mask (hide) a sensitive value.
+     */
     void requireSupportForMasks(Class<?> type) {
         if (belongsToOther(type) || ignoredIn(type).contains(SERIALIZE)) {
             throw new WrongJacksonException(this, type);
@@ -104,7 +113,8 @@ enum JacksonVersion {
             names.addAll(found);
         }
         if (!available || !other().available) {
-            // Reflection hides annotations whose classes are missing, but the class file still names them.
+            // Reflection does not report an annotation whose class is missing from the class path. The class file still
+            // contains the annotation's name, so search the class file.
             String file = classFile(type);
             Set<String> own = annotationsIn(file);
             if (other().available) {

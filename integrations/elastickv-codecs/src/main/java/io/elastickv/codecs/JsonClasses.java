@@ -32,15 +32,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines which fields of a class must survive a round trip through JSON. Fields that the application excludes on
- * purpose, with {@code transient} or a Jackson annotation, are left out. Thread-safe.
+ * Determines which fields of a class must keep their values when an object is written as JSON and read back. Fields
+ * that the application excludes on purpose, with {@code transient} or a Jackson annotation, do not have to.
+ * Thread-safe.
  */
 final class JsonClasses {
     private static final Logger LOG = LoggerFactory.getLogger(JsonClasses.class);
 
     /**
-     * Annotations with which the application omits a property or controls its JSON form. A property that has one of
-     * these annotations is not compared after the round trip through JSON.
+     * The annotations with which an application omits a property from the JSON or controls the property's format. The
+     * codec normally checks that each property is unchanged after being written and read back. That check skips
+     * properties with these annotations.
      */
     private static final List<Class<? extends Annotation>> EXCLUDING = List.of(
             JsonIgnore.class,
@@ -52,8 +54,8 @@ final class JsonClasses {
             JsonRawValue.class);
 
     /**
-     * Jackson annotations with which the application may deliberately make a value differ after a round trip through
-     * JSON, for example by rounding a time or omitting an empty list.
+     * The Jackson annotations that may change a value on purpose when the value is written as JSON and read back. For
+     * example, an annotation may round a time or omit an empty list.
      */
     private static final List<Class<? extends Annotation>> ADJUSTING =
             List.of(JsonFormat.class, JsonInclude.class, JsonSetter.class, JsonAutoDetect.class);
@@ -63,7 +65,8 @@ final class JsonClasses {
      *
      * @param property whether Jackson knows a property of this name
      * @param exact whether the value must be preserved, rather than only its type
-     * @param getter the getter through which Jackson reads the field, if the getter has the type of the field
+     * @param getter the getter that Jackson calls to read the field; present only if the getter's return type is the
+     *     field's type
      */
     record State(
             Field field,
@@ -123,7 +126,8 @@ final class JsonClasses {
         }
         if (ownMapperIgnoresAnnotationsOf(type)
                 && jackson.version().ignoredIn(type).contains(JacksonVersion.SERIALIZE)) {
-            // The ignored serializer may be a mask, so the value must not be stored.
+            // The mapper would ignore the class's custom serializer. That serializer might mask sensitive data, so
+            // reject the value instead of storing the data unmasked.
             throw new IllegalArgumentException(
                     "Cannot store the value as JSON: " + WrongJacksonException.describe(jackson.version(), type));
         }
@@ -193,8 +197,8 @@ final class JsonClasses {
     }
 
     /**
-     * Returns a member's name in lower case and without a get, set or is prefix, so that a field, its getter and its
-     * setter yield the same text.
+     * Returns the name of a field or method in lower case and without the prefix "get", "set" or "is". For example,
+     * {@code name}, {@code getName} and {@code setName} all yield "name".
      */
     private static String stem(String member) {
         return member.replaceFirst("^(get|set|is)(?=\\p{Lu})", "").toLowerCase(Locale.ROOT);

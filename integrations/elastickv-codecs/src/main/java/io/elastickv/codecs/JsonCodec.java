@@ -9,9 +9,9 @@ import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON codec that reads its own output back and compares the result with the original object. Jackson can write many
- * objects that it then fails to read, or reads with different contents. This check rejects such an object before the
- * object is stored.
+ * A JSON codec that verifies each object before the object is stored. The codec writes the JSON, reads the JSON back,
+ * and rejects the object if the result differs from the original. The check is needed because Jackson can write many
+ * objects that it cannot read back correctly.
  */
 final class JsonCodec<T> implements Codec<T> {
     static final String STORED_NULL = "The stored JSON is null.";
@@ -21,7 +21,10 @@ final class JsonCodec<T> implements Codec<T> {
     private final JsonClasses classes;
     private final HashTagWarning warning;
 
-    /** Null until first use, because a mapper may refuse the type as soon as the type is bound. */
+    /**
+     * The reader and writer for the codec's type, or null until first use. They are created late because creating them
+     * throws an exception if the mapper rejects the type.
+     */
     private volatile JacksonAdapter.@Nullable Binding binding;
 
     JsonCodec(JsonClasses classes, Type type) {
@@ -36,9 +39,9 @@ final class JsonCodec<T> implements Codec<T> {
         byte[] json = write(value);
         T copy = readBack(json);
         if (RoundTrip.difference(classes, value, copy).isPresent()) {
-            // The difference may be harmless: when Jackson serialized the original, a getter may have filled in a
-            // lazily computed field that is still unset in the copy that was read back. Serialize the copy too, so that
-            // its getters fill in the same fields, and compare again.
+            // The difference may be harmless. While Jackson serialized the original, a getter may have filled in a
+            // lazily computed field. That field is still unset in the copy that was read back. Serialize the copy too,
+            // so that the copy's getters fill in the same fields, and compare again.
             write(copy);
             RoundTrip.difference(classes, value, copy).ifPresent(difference -> {
                 throw new IllegalArgumentException("Cannot store this " + typeName + " as JSON: " + difference);
@@ -48,9 +51,9 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key as JSON, and checks that Jackson can read the JSON back. The key is accepted even if the object
-     * that is read back differs from the original, although a value would be rejected in that case. The reason is that
-     * entries may already be stored under the key, and rejecting it would make them unreachable.
+     * Encodes a key as JSON, and checks only that Jackson can read the JSON back. Unlike a value, a key is accepted
+     * even if the object that is read back differs from the original. An entry may already be stored under such a key,
+     * and rejecting the key would make that entry unreachable.
      */
     @Override
     public Bytes encodeKey(T key) {

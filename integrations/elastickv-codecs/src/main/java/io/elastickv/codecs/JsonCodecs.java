@@ -20,13 +20,17 @@ import io.elastickv.api.Codecs;
  * Codec<List<User>> users = JsonCodecs.of(new TypeReference<List<User>>() {});
  * }</pre>
  *
- * <p>After encoding a value, a codec decodes it again as a check. The codec throws {@link IllegalArgumentException} if
- * decoding fails or the decoded value differs from the original. If you supply your own Jackson mapper, that mapper may
- * change values on purpose, so the codec checks only that the decoded objects have the same classes as the originals.
+ * <p>After encoding a value, a codec decodes the JSON again as a check. If decoding fails or the decoded value differs
+ * from the original, the codec throws {@link IllegalArgumentException}.
  *
- * <p>To use a JSON codec for the keys of a map, wrap it in {@link Codecs#withoutHashTag}. Without the wrapper, only the
- * text between a pair of braces in the JSON (a hash tag, as in Redis) determines the slot in which a key is stored. Add
- * the wrapper only for a new map, because a wrapped codec does not find keys that were written without it.
+ * <p>With your own Jackson mapper, the check after encoding is weaker, because that mapper may change values on
+ * purpose. The codec then checks only that the decoded objects have the same classes as the originals.
+ *
+ * <p>To use a JSON codec for the keys of a new map, wrap the codec in {@link Codecs#withoutHashTag}. Without the
+ * wrapper, braces in the JSON form a hash tag, as in Redis, and only that tag determines the key's slot.
+ *
+ * <p>Do not add the wrapper for an existing map. The wrapped codec cannot find the keys that were written without the
+ * wrapper.
  */
 public final class JsonCodecs {
     private JsonCodecs() {}

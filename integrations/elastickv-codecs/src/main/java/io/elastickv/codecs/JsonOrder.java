@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sorts sets and maps for both Jackson versions, so that equal objects have equal JSON.
  *
- * <p>An instance caches the JSON text of set elements while one value is being serialized. Each element is serialized
- * twice: once to obtain the text to sort by, and once for the output. Without this cache, each level of nested sets
- * would therefore double the work.
+ * <p>An instance caches the JSON text of set elements while one value is being serialized. Sorting a set means
+ * serializing each element twice: once to get the text to sort by, and once for the output. Without the cache, each
+ * level of nested sets would double the work.
  */
 final class JsonOrder {
     /** Returns the JSON text by which an element or a key is sorted. */

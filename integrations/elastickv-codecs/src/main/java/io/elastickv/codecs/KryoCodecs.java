@@ -20,10 +20,12 @@ import java.util.function.Supplier;
  *
  * <p>After encoding a value, a codec decodes it as a check, and throws {@link IllegalArgumentException} if that fails.
  *
- * <p>To use a codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. Otherwise, an
- * encoded key may contain braces by chance. The bytes between the braces (the hash tag) then determine the key's slot
- * on their own, which can put many keys into one slot. Do not add the wrapper for an existing map, because the keys
- * written without it would no longer be found.
+ * <p>To use a Kryo codec for the keys of a new map, wrap the codec in {@link io.elastickv.api.Codecs#withoutHashTag}.
+ * Kryo's bytes can contain braces by chance. Without the wrapper, only the bytes between the braces (the hash tag)
+ * determine the key's slot. Many keys can then end up in one slot.
+ *
+ * <p>Do not add the wrapper for an existing map. The wrapped codec cannot find the keys that were written without the
+ * wrapper.
  */
 public final class KryoCodecs {
     private static final int FIRST_BUFFER_BYTES = 256;
@@ -62,8 +64,8 @@ public final class KryoCodecs {
                 return factory.get();
             }
         };
-        // An instance that has thrown an exception is not returned to the pool, because it may still hold the state of
-        // an unfinished object.
+        // A Kryo instance that has thrown an exception is not returned to the pool. The instance may still hold the
+        // state of an unfinished object.
         return new BinaryCodec<>(
                 type.getName(),
                 value -> {

@@ -18,9 +18,9 @@ import java.io.UncheckedIOException;
  * <p>After encoding a value, the codec parses the bytes as a check, and throws {@link IllegalArgumentException} if they
  * cannot be read back.
  *
- * <p>To use a Protobuf codec for the keys of a new map, wrap it in {@link io.elastickv.api.Codecs#withoutHashTag}. If a
- * key contains braces, only the bytes between them (the hash tag) decide which slot, or partition, stores the key.
- * Protobuf bytes can contain braces by chance, so without the wrapper, many keys can end up in the same slot.
+ * <p>To use a Protobuf codec for the keys of a new map, wrap the codec in
+ * {@link io.elastickv.api.Codecs#withoutHashTag}. Protobuf bytes can contain braces by chance. Without the wrapper,
+ * only the bytes between the braces (the hash tag) determine the key's slot. Many keys can then end up in one slot.
  */
 public final class ProtobufCodecs {
     private ProtobufCodecs() {}

@@ -26,14 +26,16 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares an object with the copy that was read from the object's JSON. {@code equals} alone is not enough: many beans
- * do not override it, and a subclass often inherits an {@code equals} that ignores the subclass's fields. The
- * comparison therefore walks both object graphs. A reported difference names fields and classes, but never values.
+ * Compares an object with the copy that was read back from the object's JSON, by walking both object graphs. A reported
+ * difference names fields and classes, but never values.
+ *
+ * <p>Calling {@code equals} would not detect all lost data. Many beans do not override {@code equals}, and a subclass
+ * often inherits an {@code equals} that ignores the subclass's fields.
  */
 final class RoundTrip {
     /**
-     * An original object and its deserialized copy. If {@code exact} is true, their values must match. Otherwise only
-     * their types must match.
+     * An original object and the copy that was read back from JSON. If {@code exact} is true, the two objects must have
+     * the same values. If {@code exact} is false, only the types must match.
      */
     private record Pair(
             @Nullable Object original,
@@ -62,7 +64,10 @@ final class RoundTrip {
         this.classes = classes;
     }
 
-    /** Returns a description of the first difference, or an empty result if the copy is faithful. */
+    /**
+     * Returns a description of the first difference between the original and the copy, or an empty optional if there is
+     * no difference.
+     */
     static Optional<String> difference(JsonClasses classes, Object original, Object copy) {
         RoundTrip comparison = new RoundTrip(classes);
         comparison.pending.add(new Pair(original, copy, classes.isExact(), null, "value"));
@@ -167,10 +172,10 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // Fields that are not JSON properties are not serialized. If the class has such fields, ask equals whether they
-        // matter: if the copy equals the original, assume that they only hold cached results, and do not compare them.
-        // If the class has no such fields, do not call equals, because a generated equals method overflows the stack on
-        // a cyclic object graph.
+        // The class may have fields that are not JSON properties and are therefore missing from the copy. If so, let
+        // equals decide whether those fields matter. If the copy equals the original, assume that the fields only hold
+        // cached results, and skip them. For all other classes, avoid calling equals, because a generated equals
+        // overflows the stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -199,12 +204,13 @@ final class RoundTrip {
      * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
      * in the original object.
      *
-     * <p>Jackson serializes the result of a field's getter, which can differ from the field. Two differences are
-     * tolerated: the getter may replace null with a default, or reorder a list. In those cases, this method returns the
-     * getter's result.
+     * <p>Jackson serializes the result of a field's getter, which can differ from the field's value. Two differences
+     * are harmless: the getter replaces null with a default, or the getter reorders a list. In those two cases, the
+     * copy is expected to hold the getter's result, so this method returns that result.
      *
-     * <p>If the object's {@code equals} could notice the difference between a field and its getter, the difference
-     * counts as data loss, and this method returns the field's value.
+     * <p>There is one exception to tolerating a getter that differs from its field. If the object's {@code equals}
+     * could notice the difference, storing the getter's result would lose data. This method then returns the field's
+     * value, so that the comparison reports the difference.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts a map by the JSON names of its keys if the keys have no natural order, as is the case for {@code Locale} and
- * {@code Currency}. Jackson sorts only comparable keys and fails on all others.
+ * Sorts a map whose keys are not comparable, such as {@code Locale} or {@code Currency} keys. The entries are sorted by
+ * the text that each key has in the JSON. Jackson itself sorts only comparable keys and fails on all other keys.
  */
 final class SortedMaps extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;

@@ -100,10 +100,10 @@ final class SortedSets extends BeanSerializerModifier {
                 throws IOException {
             var text = new StringWriter();
             try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
-                // The element is serialized here only to obtain a text to sort by, so use a separate
-                // SerializerProvider. If an object has a Jackson object ID, a provider writes it in full the first time
-                // and writes only the ID afterwards. With a shared provider, this would be the first time, and the real
-                // output would contain only the ID.
+                // The element is serialized here only to get a text to sort by, so use a separate SerializerProvider. A
+                // provider writes an object with a Jackson object ID in full only once, and afterwards writes only the
+                // ID. With a shared provider, the sort text would use up the full form, and the real output would
+                // contain only the ID.
                 var fresh = out.getCodec() instanceof ObjectMapper mapper
                         ? mapper.getSerializerProviderInstance()
                         : provider;

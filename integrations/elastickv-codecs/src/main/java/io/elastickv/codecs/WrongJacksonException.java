@@ -4,8 +4,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signals that a class was written for the other major version of Jackson. This class does not extend
- * {@link IllegalArgumentException}, because Jackson would replace such an exception with its own.
+ * Signals that a class was written for the other major version of Jackson. This exception deliberately does not extend
+ * {@link IllegalArgumentException}. Jackson would catch an {@code IllegalArgumentException} and throw a different
+ * exception instead.
  */
 final class WrongJacksonException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +18,10 @@ final class WrongJacksonException extends RuntimeException {
         this.aboutAnnotations = !used.ignoredIn(type).isEmpty();
     }
 
-    /** Returns true if the class has annotations of the other version, and false if it is part of that version. */
+    /**
+     * Returns why the class was rejected. True means that the class has annotations of the other Jackson version. False
+     * means that the class itself belongs to the other version's library.
+     */
     boolean isAboutAnnotations() {
         return aboutAnnotations;
     }

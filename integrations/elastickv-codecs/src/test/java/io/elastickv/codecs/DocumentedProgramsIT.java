@@ -19,7 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The programs of the manual are short, compile, and print what their comments say. */
+/**
+ * Tests that the example programs in the manual are short, compile, and print the output that the programs' comments
+ * state.
+ */
 class DocumentedProgramsIT {
     private static final String DIRECTORY = ".dataDirectory(Path.of(\"data/n1\"))";
 

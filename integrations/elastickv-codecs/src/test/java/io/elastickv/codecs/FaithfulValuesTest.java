@@ -51,7 +51,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A codec either stores a value faithfully or rejects the value with the reason. */
+/** Tests that a codec either stores a value without losing data or rejects the value and states the reason. */
 class FaithfulValuesTest {
     public static class Account {
         public String name = "ann";

@@ -115,7 +115,9 @@ class Jackson3Test {
 
     record Names(Old old, Snake snake) {}
 
-    /** Parses the input of a web form, which differs from what Jackson writes. */
+    /**
+     * A deserializer for the input of a web form. That input has a different format from the JSON that Jackson writes.
+     */
     public static class CompactDate extends ValueDeserializer<LocalDate> {
         @Override
         public LocalDate deserialize(JsonParser in, DeserializationContext context) {

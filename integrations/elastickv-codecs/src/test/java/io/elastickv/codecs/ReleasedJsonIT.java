@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 
-/** The JSON keys and values that the second release stored. A key is found only if it still has the same encoding. */
+/**
+ * Tests the codecs against JSON keys and values that the second release of Elastickv stored. An old entry can be found
+ * only if its key still has the same encoding.
+ */
 final class ReleasedJsonIT extends ReleasedDataContract {
     enum State {
         OPEN,

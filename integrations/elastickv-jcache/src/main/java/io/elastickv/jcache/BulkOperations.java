@@ -44,7 +44,7 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
     /**
      * Loads keys with one call of the loader and returns the loaded values.
      *
-     * @param mustStore whether to fail if the node is too full to cache the values
+     * @param mustStore whether to throw an exception if the node has too little memory to cache the values
      */
     Map<K, V> load(List<K> keys, boolean replace, boolean mustStore) {
         if (!backend.hasLoader()) {
@@ -75,7 +75,7 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
     void putAll(Map<? extends K, ? extends V> values) {
         List<Cache.Entry<? extends K, ? extends V>> entries = new ArrayList<>();
         values.forEach((key, value) -> {
-            // Encoding all values first rejects an invalid value before anything is written.
+            // Encode all values first, so that an invalid value is rejected before anything is written.
             store.encodeValue(value);
             entries.add(new CacheEntry<>(key, value));
         });
@@ -114,9 +114,9 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
         removeAll(page);
     }
     /**
-     * Passes the items to the application's cache writer and then applies the items to the cache. If the writer fails,
-     * JCache requires it to leave the unwritten items in the collection that it received. In that case, only the items
-     * that were written are applied to the cache.
+     * Passes the items to the application's cache writer, and then applies the written items to the cache. If the
+     * writer fails, some items may be unwritten. JCache requires the writer to leave exactly those items in the
+     * collection. The items that remain there are not applied to the cache.
      */
     private <T> void writeThrough(
             List<T> items, BiConsumer<CacheWriter<K, V>, Collection<T>> write, Consumer<T> apply) {

@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
 /** Helper methods that report failures in the way that JCache prescribes. */
 final class Calls {
     /**
-     * The maximum time to wait for other operations on the same key. If a node dies while it holds the key's lock, the
-     * lock is released when its 10-second lock lease expires. This timeout is longer, so a waiting operation still gets
-     * the lock.
+     * The maximum time that an operation waits for other operations on the same key. This time must exceed the
+     * 10-second lease of a lock. If a node dies while holding a key's lock, a waiting operation then still gets the
+     * lock when the lease expires.
      */
     static final long PATIENCE_SECONDS = 30;
 

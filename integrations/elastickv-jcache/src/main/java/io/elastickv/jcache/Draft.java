@@ -9,8 +9,8 @@ import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a cache entry as it was read from the store, together with the change that a cache operation wants to make.
- * Each attempt of the operation has its own instance.
+ * Holds a cache entry as it was read from the store, and the change that a cache operation wants to make. If the
+ * operation is retried, each attempt gets a new {@code Draft}.
  */
 final class Draft<K, V> implements MutableEntry<K, V> {
     enum Intent {
@@ -68,8 +68,8 @@ final class Draft<K, V> implements MutableEntry<K, V> {
 
     @Override
     public void remove() {
-        // If an entry processor creates an entry and then removes it, the two changes cancel each other out. The entry
-        // was never stored, so the cache writer is not asked to delete it.
+        // If an entry processor first creates an entry and then removes the entry, the two changes cancel out. The
+        // entry was never stored, so the cache writer is not asked to delete the entry.
         boolean undone = intent == Intent.SET && !mayBeInBackend;
         intent = undone ? Intent.NONE : Intent.REMOVE;
         mayBeInBackend = !undone;

@@ -35,7 +35,10 @@ public final class ElastickvCachingProvider implements CachingProvider {
 
     private static final Deque<Offer> OFFERS = new ConcurrentLinkedDeque<>();
 
-    /** The offer is part of a scope, so that two application contexts in one JVM do not share a manager. */
+    /**
+     * Identifies a cache manager. Besides the URI and the class loader, the identity includes the node that a framework
+     * has offered. Two application contexts in one JVM therefore get separate managers.
+     */
     private record Scope(
             URI uri, ClassLoader loader, @Nullable Offer offer) {}
 
@@ -52,7 +55,10 @@ public final class ElastickvCachingProvider implements CachingProvider {
         }
     }
 
-    /** The reference is weak because {@link Caching} keeps a provider for as long as its class loader is reachable. */
+    /**
+     * The reference is weak so that the provider does not keep the application's class loader alive. {@link Caching}
+     * keeps a provider for as long as the provider's own class loader is reachable.
+     */
     private final WeakReference<ClassLoader> applicationLoader = new WeakReference<>(applicationLoader());
 
     private final Map<Scope, NodeCacheManager> managers = new ConcurrentHashMap<>();
@@ -70,9 +76,10 @@ public final class ElastickvCachingProvider implements CachingProvider {
     }
 
     /**
-     * Offers a node for cache managers that are created with neither the property {@link #NODE} nor a node from
-     * {@link #useNode}. This method is meant for frameworks that start the node on demand, and the Spring Boot starter
-     * calls it. If several offers are open, the provider uses the latest.
+     * Offers a fallback node for new cache managers. The offered node is used only if the property {@link #NODE} is
+     * absent and {@link #useNode} has set no node. If several offers are open, the provider uses the latest offer.
+     *
+     * <p>This method is meant for frameworks that start the node on demand, such as the Spring Boot starter.
      *
      * @param node supplies the node when a cache manager is created
      * @return a handle whose {@code close} method withdraws the offer
@@ -119,8 +126,9 @@ public final class ElastickvCachingProvider implements CachingProvider {
     }
 
     /**
-     * Returns the thread's context class loader if it descends from the provider's class loader. Spring Boot DevTools
-     * and servlet containers load the application's classes in such a child, which they replace at each restart.
+     * Returns the thread's context class loader, provided that this loader is a descendant of the provider's class
+     * loader. Spring Boot DevTools and servlet containers load the application's classes with such a child loader, and
+     * replace the child loader at each restart.
      */
     private static ClassLoader applicationLoader() {
         ClassLoader own = ElastickvCachingProvider.class.getClassLoader();

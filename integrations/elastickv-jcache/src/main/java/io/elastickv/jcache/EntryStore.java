@@ -88,7 +88,8 @@ final class EntryStore<K, V> {
      * Runs a transaction on one entry. The body receives the entry, or null if the entry is absent.
      *
      * @param load the load whose marker the body reads, or null
-     * @param mayBeSlow whether the body may call an entry processor, and so may need more than the store's timeout
+     * @param mayBeSlow whether the body may call the application's entry processor, which can take longer than the
+     *     store's timeout
      */
     <R> R transact(
             Bytes key,
@@ -109,8 +110,8 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Runs a transaction that may have to wait for slow entry processors. The transaction fails after the store's
-     * timeout if the shard is unavailable, but gets more time if the shard answers.
+     * Runs a transaction that may have to wait for slow entry processors. If the shard is unavailable, the transaction
+     * fails after the store's normal timeout. If the shard still answers, the transaction gets more time.
      */
     private <R> R transactPatiently(List<Bytes> declared, Function<Transaction, R> body) {
         long startNanos = System.nanoTime();
@@ -138,8 +139,8 @@ final class EntryStore<K, V> {
      * Writes an entry.
      *
      * @param life the time to live, or null to keep the current expiry
-     * @param cancelsLoads whether to cancel all loads of the key that are in progress; true if the value comes from the
-     *     application and not from the cache loader
+     * @param cancelsLoads whether to cancel the key's running cache loads, so that they cannot overwrite this value.
+     *     Pass true for a value from the application, and false for a value from the cache loader.
      */
     void write(Transaction transaction, Bytes key, Bytes stored, @Nullable Duration life, boolean cancelsLoads) {
         transaction.put(map.storeKey(key), stored, life == null ? Expiry.keep() : expiry(life));
@@ -151,9 +152,10 @@ final class EntryStore<K, V> {
     /**
      * Removes an entry if it exists, and cancels the key's cache loads that are in progress.
      *
-     * <p>Cache listeners must receive an event when an entry is removed, but not when the cache is cleared. Their
-     * events come from a watch on the cache's map, and the watch reports both cases as a plain deletion. A removal is
-     * therefore marked by a tombstone that contains {@code reason}. Only watches see the tombstone.
+     * <p>Cache listeners get their events from a watch on the cache's map. They must be notified when an entry is
+     * removed, but not when the cache is cleared. The watch reports both cases as a plain deletion. To tell the cases
+     * apart, a removal first writes a special last value (a tombstone) that contains {@code reason}. Only watches see
+     * the tombstone.
      */
     void remove(Transaction transaction, Bytes key, boolean exists, EventType reason) {
         transaction.delete(loads.markerOf(key));
@@ -163,10 +165,11 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Removes the entries with the keys {@code stale} from the cache, if {@code failure} shows that the node was
-     * overloaded, for example because its memory is full. These entries are out of date: the application's
-     * {@code CacheWriter} has already stored new values in the external system, but the cache could not store them.
-     * Listeners receive no event for these removals.
+     * Removes outdated entries from the cache after the node has rejected their new values. The application's
+     * {@code CacheWriter} has already stored the new values in the external system, so the cached values are wrong.
+     *
+     * <p>The entries with the keys {@code stale} are removed only if {@code failure} shows that the node was
+     * overloaded, for example out of memory. Listeners receive no event for these removals.
      */
     void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
         try {
@@ -189,8 +192,8 @@ final class EntryStore<K, V> {
     }
 
     /**
-     * Sets the expiry of an entry that was just accessed. Does nothing if the entry no longer has the given version,
-     * because the write that changed the version has set the expiry.
+     * Sets the expiry of an entry that was just accessed. If the entry no longer has the given version, this method
+     * does nothing. In that case, a later write has already set a new expiry.
      */
     void touch(Bytes key, long version, Duration life) {
         Bytes at = map.storeKey(key);

@@ -7,8 +7,9 @@ import javax.cache.CacheException;
 import javax.cache.event.EventType;
 
 /**
- * A cache value together with the header that is stored in front of it. Cache listeners are notified through a watch on
- * the cache's map. A watch reports neither the JCache event type nor the writer of a value, so the header records both.
+ * A cache value together with a header that is stored in front of the value. The header records the JCache event type
+ * and the writer of the value. Cache listeners need both facts, but get their events from a watch on the cache's map,
+ * which reports only the stored bytes.
  *
  * @param type the JCache event type of the write
  * @param origin identifies the open cache instance that wrote the value

@@ -5,7 +5,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Guards a cache listener or cache loader, so that other threads cannot call it once its closing has begun. */
+/** Guards the calls to a cache listener or cache loader. Once closing has begun, the gate lets no new call through. */
 final class Gate {
     private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
 
@@ -27,7 +27,8 @@ final class Gate {
         }
     }
     /**
-     * Closes the gate and waits for the calls in progress. Does not wait when invoked from inside one of those calls.
+     * Closes the gate and waits for the calls that are in progress. If one of those calls invokes this method, the
+     * method does not wait.
      */
     void close() {
         closed = true;

@@ -18,9 +18,9 @@ import java.util.function.Function;
 import javax.cache.CacheException;
 
 /**
- * Provides a lock for each cache key, so that the writes to a key run one at a time. Each cache operation would be
- * atomic even without the locks. Their only purpose is that the application's {@code CacheWriter} and synchronous
- * listeners are called in the order of the writes.
+ * Provides a lock for each cache key, so that the writes to a key run one at a time. The locks are not needed for
+ * atomicity. The locks only ensure that the application's {@code CacheWriter} and synchronous listeners are called in
+ * the order of the writes.
  *
  * <p>If the cache uses write-through, the locks are cluster-wide. Otherwise, they are local to one open cache instance.
  */

@@ -22,13 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs operations on a single key as transactions of the store. An operation changes a {@link Draft} of the entry. The
- * expiry, the events and the statistics are derived from the change that was committed.
+ * Runs cache operations on a single key as transactions of the store. An operation records the change that it wants to
+ * make in a {@link Draft}, which is a working copy of the entry. The entry's expiry, the listener events and the
+ * statistics are derived from the change that is finally committed.
  *
  * <p>Cache loaders and cache writers may be slow and have side effects, so they never run inside a transaction. An
- * operation that may call application code therefore runs before its transaction, which then stores the result if the
- * entry is unchanged. An entry processor that has lost against another node runs again inside the transaction, where
- * the store locks the key after repeated conflicts.
+ * operation that may call application code therefore has two steps. First, the operation runs outside any transaction.
+ * Second, a transaction stores the result, provided that the entry has not changed in between.
+ *
+ * <p>If another node changes the entry between those two steps, an entry processor runs again, this time inside the
+ * transaction. After repeated conflicts, the store then locks the key.
  */
 final class Operations<K, V> {
     enum Mode {
@@ -36,13 +39,15 @@ final class Operations<K, V> {
         READING,
         /** The operation counts as neither a hit nor a miss. */
         BLIND,
-        /** Like {@link #BLIND}, but the caller has already called the cache writer. */
+        /** The operation counts as neither a hit nor a miss, and the caller has already called the cache writer. */
         BULK
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
-    /** The change that one run of an operation wants to make. The value is empty unless the change stores a value. */
+    /**
+     * The change that one attempt of an operation wants to make. If the change stores no value, {@code value} is empty.
+     */
     private record Change(Intent intent, Bytes value) {}
 
     /** The result of an operation, and the statistics and events to report once its transaction has committed. */
@@ -126,9 +131,12 @@ final class Operations<K, V> {
     }
 
     /**
-     * Runs an operation before its transaction. The store repeats the transaction after a conflict. The operation
-     * starts again here only if it needs a new call of the loader or the writer. A new load needs a new marker, which
-     * must be committed before the loader is called and therefore cannot be written by the same transaction.
+     * Runs an operation outside any transaction, and then stores the result in a transaction. After a conflict, the
+     * store normally repeats only the transaction. This method restarts the whole operation only if the cache loader or
+     * the cache writer must be called again.
+     *
+     * <p>A new load cannot start inside the transaction. Each load first writes a marker key, and that write must be
+     * committed before the loader is called.
      */
     private <R> R runOutside(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
         long startNanos = System.nanoTime();
@@ -154,8 +162,9 @@ final class Operations<K, V> {
     }
 
     /**
-     * Runs an operation on an entry that was read earlier, and stores the change. The result is empty if the entry has
-     * changed and the operation cannot run again inside the transaction, because it may need the loader or the writer.
+     * Runs an operation on an entry that was read earlier, and stores the change. If the entry has changed in the
+     * meantime, the operation must run again. If that second run may need the cache loader or cache writer, the run
+     * cannot happen inside the transaction. This method then returns an empty optional, and the caller starts over.
      */
     private <R> Optional<Outcome<R>> runAndStore(
             K key,
@@ -187,8 +196,8 @@ final class Operations<K, V> {
                 return Optional.of(new Outcome<>(result, apply(transaction, at, current, change, load, startNanos)));
             }
             if (current == null && change.intent == Intent.LOAD) {
-                // The load was cancelled. Its value is returned but not cached, because another load could be
-                // cancelled too.
+                // The load was cancelled. Return the loaded value without caching it. Loading again would not help,
+                // because the next load could be cancelled too.
                 return Optional.of(new Outcome<>(result, Operations::reportNothing));
             }
             return current == null || backend.writesThrough()
@@ -198,8 +207,9 @@ final class Operations<K, V> {
     }
 
     /**
-     * Stores a change that the cache writer has already made in the external system. This thread holds the key's
-     * cluster-wide lock, so the entry can only have expired or have been cleared since it was read.
+     * Stores a change that the cache writer has already made in the external system. No check for concurrent writes is
+     * needed, because this thread holds the key's cluster-wide lock. Since the entry was read, only an expiry or a
+     * clear of the cache can have affected the entry.
      */
     private Runnable storeWritten(Bytes key, Change change, long startNanos) {
         try {
@@ -212,9 +222,11 @@ final class Operations<K, V> {
     }
 
     /**
-     * Stores one of the values that the cache loader returned when it loaded several keys at once. The value is not
-     * stored if the key was written or removed during the load, which cancels the load of that key. The parameter
-     * {@code load} detects such a cancellation. It is null if the loader returned a key that was not requested.
+     * Stores one of the values that the cache loader returned for a request with several keys. If the key was written
+     * or removed during the load, the loaded value may be outdated and is not stored.
+     *
+     * <p>The parameter {@code load} detects such a write or removal. The parameter is null if the loader returned a key
+     * that was not requested.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();

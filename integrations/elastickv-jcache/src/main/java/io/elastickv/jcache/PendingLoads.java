@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * The load stores the loaded value only if the marker still holds that token. Every other write or removal of the cache
  * entry deletes the marker and thereby cancels the load.
  *
- * <p>Concurrent loads of a key share one marker and the token in that marker, so they do not cancel each other. Only
- * one of those loads, the owner, deletes the marker when it finishes.
+ * <p>Concurrent loads of a key share one marker with one token, so the loads do not cancel each other. One of the loads
+ * owns the marker. Only the owner deletes the marker when the load finishes.
  */
 final class PendingLoads {
     private static final Logger LOG = LoggerFactory.getLogger(PendingLoads.class);
@@ -78,10 +78,12 @@ final class PendingLoads {
      * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
      * key has already written the marker, the two loads share it.
      *
-     * <p>Of the loads that share a key's marker, one is the owner. Only the owner deletes the marker when it finishes,
-     * and the deletion cancels the other loads. If {@code replaces} is true, this load is meant to overwrite an
-     * existing cache entry, so it makes itself the owner. If it did not, the previous owner, which may have read older
-     * data, could finish first and cancel this load.
+     * <p>Concurrent loads of a key share one marker key, which one of the loads owns. When the owner finishes, the
+     * owner deletes the marker and thereby cancels the other loads.
+     *
+     * <p>If {@code replaces} is true, the new load must overwrite an existing cache entry, and therefore takes over the
+     * ownership. Otherwise the previous owner, which may have read older data, could finish first and cancel the new
+     * load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -104,10 +106,10 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // A node whose memory is full refuses to store the marker key that registers this load. Cache reads must
-            // still work on such a node, and so must entry processors that remove entries, so continue without a
-            // marker. The loaded value is then not cached. In place of the random token that a marker holds, the load
-            // gets an empty token, which matches no stored marker.
+            // The node's memory is full, so the node has refused to store the marker key that registers this load.
+            // Continue without a marker, because reads and removing entry processors must still work on a full node.
+            // The load gets an empty token, which matches no stored marker. As a result, the loaded value is not
+            // cached.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);
@@ -128,14 +130,17 @@ final class PendingLoads {
             this.refusal = refusal;
         }
 
-        /** Throws if this load could not be registered, because an overloaded node refused to store its marker key. */
+        /**
+         * Throws an exception if this load is not registered. A load is unregistered if an overloaded node refused to
+         * store the load's marker key.
+         */
         void checkRegistered() {
             if (refusal != null) {
                 throw new CacheException(refusal);
             }
         }
 
-        /** Returns whether the loaded value may be stored, which is the case unless the load has been cancelled. */
+        /** Returns whether the loaded value may be stored. The result is false if the load has been cancelled. */
         boolean isValid(Transaction transaction) {
             return refusal == null && transaction.get(marker).equals(Optional.of(token));
         }

@@ -25,9 +25,9 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     public Bytes encode(T value) {
         Bytes bytes = encodeKey(value);
         try (var in = open(bytes)) {
-            // Deserialize the bytes once to check that they are readable, with the serial filter disabled. That is safe
-            // because this process has just written the bytes. A check against this JVM's filter would prove nothing
-            // anyway, because the node that later reads the entry may have a different filter.
+            // Deserialize the bytes once to check that they are readable. The serial filter is disabled for this check,
+            // which is safe because this process has just written the bytes. Applying this JVM's filter would prove
+            // nothing, because the node that later reads the entry may have a different filter.
             in.setObjectInputFilter(info -> ObjectInputFilter.Status.ALLOWED);
             in.readObject();
         } catch (ClassNotFoundException e) {
@@ -90,9 +90,10 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
     }
 
     /**
-     * An object stream that writes equal strings, longs, integers and UUIDs as if they were the same instance. Java
-     * serialization writes a repeated instance as a back reference. Without this class, a key that holds the same
-     * instance twice would therefore have different bytes from an equal key that holds two equal instances.
+     * An object stream that gives equal cache keys the same bytes. Java serialization writes the second occurrence of
+     * an instance as a back reference. A key that contains one string twice would therefore differ from a key that
+     * contains two equal strings. To prevent that, this stream treats equal strings, longs, integers and UUIDs as the
+     * same instance.
      */
     private static final class SharingStrings extends ObjectOutputStream {
         private final Map<Object, Object> seen = new HashMap<>();

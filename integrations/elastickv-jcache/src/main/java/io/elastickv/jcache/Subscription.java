@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers cache events to one listener. If the listener is synchronous, and a write goes through the cache instance
- * with which the listener is registered, the writing thread calls the listener directly. All other events come from a
- * watch on the cache's map.
+ * Delivers cache events to one listener. Most events come from a watch on the cache's map. The exception is a
+ * synchronous listener: for writes through the listener's own cache instance, the writing thread calls the listener
+ * directly.
  */
 final class Subscription<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
@@ -48,14 +48,14 @@ final class Subscription<K, V> {
     private final Gate gate = new Gate();
     private final CompletableFuture<Boolean> synced = new CompletableFuture<>();
 
-    // A watch does not report old values. If the listener requires old values, this map therefore remembers the latest
-    // value of each key. Only the watch callback uses this field and the next one.
+    // The latest value of each key, kept only if the listener requires old values. The values must be remembered
+    // because the watch does not report old values. Only the watch callback uses this field and the next field.
     private final Map<Bytes, Bytes> known = new HashMap<>();
     private boolean resetting;
 
     /**
-     * Whether the listener was registered while the cluster was unavailable and the watch has not yet finished
-     * delivering the cache's initial contents.
+     * True while the watch is starting late. A watch starts late if the listener was registered while the cluster was
+     * unavailable. The flag is cleared when the watch has delivered the cache's initial contents.
      */
     private volatile boolean startsLate;
 
@@ -165,8 +165,9 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // A deletion needs no event. If the entry was removed, the watch has already delivered a PUT that
-                // describes the removal (see EntryStore.remove). If the cache was cleared, JCache requires no events.
+                // A deletion that the watch reports needs no JCache event. If the entry was removed, the watch has
+                // already delivered a special PUT that produced the event (see EntryStore.remove). If the cache was
+                // cleared, JCache requires no events.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -187,10 +188,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // After a RESET event, the watch delivers all current entries of the cache. These are normally not passed to
-        // the listener. The exception is a listener that was registered while the cluster was unavailable, so that its
-        // watch started late. Writes that this cache instance made before the watch started appear only among the
-        // current entries. For such a listener, pass on the current entries that this cache instance wrote.
+        // After a RESET event, the watch lists all current entries of the cache. The listener normally does not receive
+        // these entries. However, if the listener was registered while the cluster was unavailable, the watch started
+        // late. This cache instance may have written entries before that start, and those writes appear only in the
+        // list. In that case, pass on the listed entries that this cache instance wrote.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -50,7 +50,8 @@ class JCacheOnFullNodeIT {
                 cleared.clear();
                 assertThat(cleared).isEmpty();
 
-                // The writer has stored the value that the cache refuses, so the cache must drop the old value.
+                // The cache writer has stored the new value, but the full cache has refused it. The old cached value is
+                // now outdated and must be gone.
                 assertThatThrownBy(() -> through.put(0, "new")).hasCauseInstanceOf(OverloadedException.class);
                 assertThatThrownBy(() -> through.putAll(Map.of(1, "new")))
                         .hasCauseInstanceOf(OverloadedException.class);

@@ -17,14 +17,15 @@ import javax.cache.CacheManager;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests an entry processor that is slow while it runs inside its transaction. */
+/** Tests an entry processor that takes a long time while running inside a transaction. */
 @Timeout(120)
 class SlowProcessorIT {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
     @Test
     void aPutWaitsForTheProcessorBeyondTheRequestTimeout() {
-        // The short timeout applies to every call, so no call may depend on the speed of the disk.
+        // The short timeout applies to every call of this test. A slow disk must therefore not be able to delay any
+        // call.
         try (LocalCluster cluster = LocalCluster.builder()
                         .nodes(1)
                         .shards(1)

@@ -21,10 +21,12 @@ import org.junit.runner.Result;
 
 /** Runs the official TCK, which is written for JUnit 4, against a real node. */
 class TckIT {
-    // Held here, as the JDK forgets the level of a logger that nobody holds.
+    // Keep a strong reference. The JDK may garbage-collect an unreferenced logger, which would lose the configured log
+    // level.
     private static final java.util.logging.Logger TCK_LOG = java.util.logging.Logger.getLogger("org.jsr107");
 
-    // These mostly wait for the TCK's own sockets and share no cache, so they run side by side.
+    // The test classes in these packages run in parallel. They mostly wait for the TCK's own sockets, and they share no
+    // cache.
     private static final List<String> WAITING = List.of(".tck.expiry.", ".tck.event.", ".tck.integration.");
 
     private final List<String> failures = new CopyOnWriteArrayList<>();
@@ -69,7 +71,8 @@ class TckIT {
             return true;
         });
         var thread = new Thread(lane, "tck");
-        // Caching keeps a provider for each class loader, and the tests destroy all caches of theirs.
+        // Give each thread its own class loader, so that Caching gives each thread its own provider. The tests destroy
+        // all caches of their provider, which would disturb the other threads.
         thread.setContextClassLoader(new ClassLoader(getClass().getClassLoader()) {});
         thread.start();
         return lane;
@@ -84,7 +87,10 @@ class TckIT {
         }
         Caching.getCachingProvider().close();
     }
-    /** All but those of annotations, which test a container such as Spring or CDI and not a provider. */
+    /**
+     * Returns the TCK's test classes, except for the tests of annotations. The annotation tests check a container such
+     * as Spring or CDI, and not a JCache provider.
+     */
     private static List<String> testClasses() throws Exception {
         URI location = CacheTest.class
                 .getProtectionDomain()

@@ -27,10 +27,15 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * </pre>
  *
- * <p>If the extension is registered on a class or in a static field, the tests of the class share one cluster and its
- * data. The extension {@linkplain TestCluster#recover restarts and reconnects} the nodes before each test. If the
- * extension is registered on a method, or in an instance field of a class that JUnit instantiates for each test, each
- * test has a new cluster.
+ * <p>The place where you register the extension determines whether tests share a cluster:
+ *
+ * <ul>
+ *   <li>On a class or in a static field: all tests of the class share one cluster and its data. Before each test, the
+ *       extension {@linkplain TestCluster#recover restarts and reconnects} the nodes.
+ *   <li>On a method: the test gets a new cluster.
+ *   <li>In an instance field: each test gets a new cluster, provided that JUnit creates a new instance of the class for
+ *       each test.
+ * </ul>
  */
 public final class ElastickvExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {

@@ -11,9 +11,9 @@ import java.nio.channels.SocketChannel;
 /**
  * A loopback port that stays reserved for one node, also while the node is stopped.
  *
- * <p>The reservation is a socket that is bound but does not listen. The operating system does not assign the port of
- * such a socket to another program. Linux still lets the node listen on the port, because both sockets have the option
- * {@code SO_REUSEADDR}. On systems that do not allow this, the reservation ends just before the node's first start.
+ * <p>The port is reserved by a socket that is bound but does not listen. The operating system does not assign a bound
+ * port to another program. On Linux, the node can still listen on the port, because both sockets have the option
+ * {@code SO_REUSEADDR}. On systems that forbid this sharing, the reservation ends just before the node first starts.
  */
 final class ReservedPort implements AutoCloseable {
 

@@ -111,9 +111,9 @@ public final class TestCluster implements AutoCloseable {
          * Adds a function that adjusts each node's builder before every start of the node. Values are kept on the heap
          * unless the function chooses another storage engine.
          *
-         * <p>The cluster overrides the node's name, its data directory and all network settings, including TLS. The
-         * cluster also ignores {@code storageless} and {@code scaling}. A test can therefore pass the function that
-         * configures the application's nodes in production.
+         * <p>You can safely pass the function that configures the application's nodes in production. The test cluster
+         * overrides the node's name, the data directory and all network settings, including TLS. The test cluster also
+         * ignores {@code storageless} and {@code scaling}.
          *
          * @param change the function that adjusts a builder
          * @return this builder
@@ -124,8 +124,9 @@ public final class TestCluster implements AutoCloseable {
         }
 
         /**
-         * Makes {@link TestCluster#stop} reject a node. A restart creates a new {@link ElastickvNode}, so use this
-         * setting for a node whose object is shared by several tests, for example through dependency injection.
+         * Protects a node from being stopped: {@link TestCluster#stop} throws an exception for this node. Use this
+         * setting if several tests share the node object, for example through dependency injection. A restart would
+         * create a new {@link ElastickvNode}, and the tests would be left with the closed object.
          *
          * @param node the number of the node
          * @return this builder
@@ -168,7 +169,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private void start(List<TestNode> stopped) {
-        // The application's function runs on the calling thread, which may hold locks that the function needs.
+        // Run the application's customizer on the calling thread and not on a new thread. The calling thread may hold
+        // locks that the customizer needs.
         Map<TestNode, Elastickv> builders = new HashMap<>();
         for (TestNode node : stopped) {
             Elastickv builder = Elastickv.builder().storage(StorageEngine.HEAP);
@@ -219,8 +221,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Stops a node gracefully and keeps its data. Has no effect on a stopped node. To simulate a crash, in which the
-     * node cannot hand over its work, call {@link #cutOff} first.
+     * Stops a node gracefully and keeps the node's data. If the node is already stopped, this method has no effect. To
+     * simulate a crash, call {@link #cutOff} first, so that the node cannot hand over any work to other nodes.
      *
      * @param node the number of the node
      * @throws IllegalArgumentException if the node {@linkplain Builder#keepRunning must keep running}
@@ -235,8 +237,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a node again with its data and its address. A running node is stopped first. A node that was cut off stays
-     * cut off. This method does not {@linkplain #awaitReady wait} until the node can serve requests.
+     * Starts a node again with the same data and the same address. If the node is running, the node is stopped first. A
+     * restart does not undo {@link #cutOff}. This method does not {@linkplain #awaitReady wait} until the node can
+     * serve requests.
      *
      * @param node the number of the node
      * @return the new object for the node
@@ -254,7 +257,7 @@ public final class TestCluster implements AutoCloseable {
 
     /**
      * Silently drops all messages between a node and all other nodes, as a failed network does. The node keeps running.
-     * A node that is the only node of its cluster also keeps serving requests.
+     * In a single-node cluster, the node also keeps serving requests.
      *
      * @param node the number of the node
      */
@@ -276,7 +279,8 @@ public final class TestCluster implements AutoCloseable {
 
     /**
      * Reconnects all nodes, restarts the stopped nodes, and waits until the cluster is ready. The stored data does not
-     * change. Has no effect if the cluster is closed, or if no node was stopped or cut off since the last call.
+     * change. This method does nothing if the cluster is closed. The method also does nothing if all nodes have stayed
+     * running and connected since the last call.
      */
     public synchronized void recover() {
         if (disturbed && !closed) {
@@ -288,7 +292,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits up to a minute until the nodes that are neither stopped nor cut off see each other and can serve requests.
+     * Waits up to a minute until the nodes see each other and can serve requests. Nodes that are stopped or cut off are
+     * ignored.
      *
      * @throws IllegalStateException if the nodes do not see each other in time, or the thread is interrupted
      * @throws io.elastickv.api.ElastickvException if a node cannot serve requests in time, for example because a
@@ -326,7 +331,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Closes all nodes, releases their ports and deletes their data. Further calls have no effect. */
+    /** Closes all nodes, releases the ports and deletes the data directories. Further calls have no effect. */
     @Override
     public synchronized void close() {
         if (closed) {
@@ -352,8 +357,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Runs an action for each node on a separate thread, and waits for all of them. Nodes that start or stop one after
-     * another would each wait for the other nodes.
+     * Runs an action for each node on a separate thread, and waits for all threads. Starting or stopping the nodes one
+     * after another would be slow, because each node would wait for the other nodes.
      */
     private static void concurrently(List<TestNode> nodes, Consumer<TestNode> action) {
         CompletableFuture<?>[] results = nodes.stream()

@@ -47,7 +47,9 @@ final class TestNode {
         return node;
     }
 
-    /** Starts the node with the builder's settings, except for its identity, its directory and its network. */
+    /**
+     * Starts the node with the builder's settings, but overrides the node's name, data directory and network settings.
+     */
     void start(Elastickv builder, List<String> seeds, LinkFilter network) {
         try {
             Method confine = Elastickv.class.getDeclaredMethod("confineToTest", LinkFilter.class);

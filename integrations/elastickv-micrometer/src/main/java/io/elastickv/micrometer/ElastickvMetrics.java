@@ -29,9 +29,11 @@ import java.util.function.ToDoubleFunction;
  * new ElastickvMetrics(node).bindTo(registry);
  * }</pre>
  *
- * <p>The meters read the node's local state when the registry polls them. They send no network requests and add no
- * overhead to store operations. The meters of a shard are updated once per second, and are removed when the shard
- * leaves the node.
+ * <p>The meters read the node's local state when the registry polls them. Reading a meter sends no network request, and
+ * the meters add no overhead to store operations.
+ *
+ * <p>The meters for a shard are updated once per second. When the shard no longer has a replica on the node, the
+ * shard's meters are removed.
  */
 public final class ElastickvMetrics implements MeterBinder {
 
@@ -55,7 +57,8 @@ public final class ElastickvMetrics implements MeterBinder {
      * @return the binder
      */
     public static MeterBinder forNearCache(NearCache<?, ?> cache, String name) {
-        // Spring's near caches have the same meters, and Prometheus requires the same tag keys for one meter name.
+        // Use the same tag keys as the meters of Spring's near caches. Those meters have the same names, and Prometheus
+        // requires all meters with one name to have the same tag keys.
         Tags tags = Tags.of("cache", name, "name", name, "cache.manager", "none");
         return new NearCacheMeters(Objects.requireNonNull(cache, "cache"), tags);
     }
@@ -123,7 +126,10 @@ public final class ElastickvMetrics implements MeterBinder {
         statistics().ifPresent(statistics -> StatisticsMeters.bind(statistics, registry, Tags.of("node", self)));
     }
 
-    /** Returns the node's statistics, which an implementation that was written for an earlier release lacks. */
+    /**
+     * Returns the node's statistics. The result is empty if the node is an implementation for an earlier release, which
+     * has no statistics.
+     */
     private Optional<NodeStatistics> statistics() {
         try {
             return Optional.ofNullable(node.statistics());

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The observations of one call: one for the store if the call was made on the store, and one for each map that the call
- * uses. Thread-safe, because the body of a transaction may run on another thread.
+ * The Micrometer observations of one API call. If the call was made on the store, the call has an observation for the
+ * store. The call also has one observation for each map that it uses. Thread-safe, because the body of a transaction
+ * may run on another thread.
  */
 final class ObservedCall {
 
@@ -79,8 +80,9 @@ final class ObservedCall {
     }
 
     /**
-     * Returns a future that gets the result or exception of {@code call}, but only after the observations have been
-     * stopped. Stages that the caller attaches to the future therefore do not count toward the observed time.
+     * Stops the observations when {@code call} completes, and only then completes the returned future with the same
+     * result or exception. Stages that the caller attaches to the returned future therefore do not count toward the
+     * observed time.
      *
      * <p>This method completes a new future instead of returning the result of {@code call.whenComplete}, which would
      * wrap the exception in a {@link CompletionException}.
@@ -98,7 +100,8 @@ final class ObservedCall {
                 }
             }
         });
-        // Some operations leave their queue when the caller cancels the future or lets the future time out.
+        // Pass a cancellation or a timeout of the returned future on to the original future. Some operations wait in a
+        // queue, and leave the queue only when their own future completes.
         unused = result.whenComplete((value, failure) -> {
             if (failure != null) {
                 call.completeExceptionally(failure);

@@ -15,10 +15,18 @@ import java.util.Objects;
  * observed.map("prices", Codecs.utf8(), Codecs.int64()).put("tea", 3L);
  * }</pre>
  *
- * <p>Operations on the store and calls of functions are named {@code elastickv.calls}. Operations on a map are named
- * {@code elastickv.map.calls}, and the tag {@code map} contains the name of the map. A transaction, a batch or another
- * operation on the store is also recorded once for each map whose entries it uses. The first 100 maps that are used
- * keep their names, and all further maps share the tag {@code (other)}.
+ * <p>The observations have two names:
+ *
+ * <ul>
+ *   <li>{@code elastickv.calls} for operations on the store and for calls of functions.
+ *   <li>{@code elastickv.map.calls} for operations on a map. The tag {@code map} contains the name of the map.
+ * </ul>
+ *
+ * <p>An operation on the store, such as a transaction or a batch, may use entries of maps. Such an operation is
+ * additionally recorded as {@code elastickv.map.calls}, once for each of those maps.
+ *
+ * <p>The tag {@code map} contains real names only for the first 100 maps that are used. All further maps share the tag
+ * value {@code (other)}.
  *
  * <p>The tag {@code operation} contains the method name, and the tag {@code outcome} is {@code ok}, {@code not_applied}
  * or {@code unknown}. Keys and values are not recorded.
@@ -44,7 +52,10 @@ public final class ObservedStores {
 
     /**
      * Returns a view of a node whose store, maps and functions record an observation for each operation. Closing the
-     * view closes the node. Create one view and share it, because the limit of 100 map names applies to each view.
+     * view closes the node.
+     *
+     * <p>Create only one view of a node, and share the view. Each view uses up to 100 map names as tag values, so
+     * several views together could exceed that limit.
      *
      * @param node the node to observe
      * @param registry the registry that receives the observations

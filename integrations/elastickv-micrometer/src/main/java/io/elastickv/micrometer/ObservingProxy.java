@@ -45,7 +45,7 @@ record ObservingProxy(
         String prefix,
         @Nullable String map) implements InvocationHandler {
 
-    /** The types of the views that are observed, with the prefixes of their operations. */
+    /** The API interfaces whose calls are observed. Each interface is mapped to the prefix of its operation names. */
     private static final Map<Class<?>, String> VIEWS = Map.ofEntries(
             Map.entry(KeyValueStore.class, ""),
             Map.entry(AsyncKeyValueStore.class, ""),
@@ -59,7 +59,10 @@ record ObservingProxy(
             Map.entry(AsyncKeyRange.class, "range."),
             Map.entry(Functions.class, "function."));
 
-    /** The results that send their requests later, at a pace that the caller determines. */
+    /**
+     * The return types that send no request when they are created. Objects of these types send requests later, when the
+     * caller uses them.
+     */
     private static final Set<Class<?>> LAZY_RESULTS = Set.of(
             Iterable.class,
             Iterator.class,
@@ -138,13 +141,17 @@ record ObservingProxy(
         return result;
     }
 
-    /** Reports the maps that a call on the store uses. Replaces the body of a transaction in {@code arguments}. */
+    /**
+     * Tells {@code call} which maps an operation on the store uses. If the operation is a transaction, this method
+     * replaces the transaction's body in {@code arguments} with a wrapper that reports the maps.
+     */
     private void findMaps(ObservedCall call, Method method, Object[] arguments) {
         int count = method.getParameterCount();
         if (count == 0) {
             return;
         }
-        // The keys are the first argument, except that the name of a function precedes them.
+        // The keys are normally the first argument. In a call of a function, the function's name comes first and the
+        // keys come second.
         call.usesMapsOf(arguments[target instanceof Functions && count > 1 ? 1 : 0]);
         if (method.getName().equals("transact") && arguments[count - 1] instanceof Function<?, ?> function) {
             @SuppressWarnings("unchecked")

@@ -33,11 +33,15 @@ import net.javacrumbs.shedlock.support.LockException;
  * <p>Each entry identifies the lock's holder, and only that holder can extend or release the lock. The provider sends
  * durations to the store instead of timestamps, so the applications' clocks do not have to be synchronized.
  *
- * <p>If the store fails, acquiring, extending and releasing a lock throw an {@link ElastickvException}. With ShedLock 7
- * or later, they throw a {@link LockException} with that cause instead, as these versions require.
+ * <p>If the store fails while a lock is being acquired, extended or released, the method throws an exception. Before
+ * ShedLock 7, the exception is an {@link ElastickvException}. ShedLock 7 and later require a {@link LockException}, so
+ * the {@code ElastickvException} is wrapped in that type.
  */
 public final class ElastickvLockProvider implements ExtensibleLockProvider {
-    /** ShedLock has no version number at run time, but version 7 replaced its own null annotations with JSpecify. */
+    /**
+     * Whether ShedLock 7 or later is in use. ShedLock does not report its version at run time. Version 7 can be
+     * recognized because it uses the null annotations of JSpecify instead of ShedLock's own.
+     */
     private static final boolean SHEDLOCK_7 =
             LockException.class.getResource("/net/javacrumbs/shedlock/support/annotation/NonNull.class") == null;
 

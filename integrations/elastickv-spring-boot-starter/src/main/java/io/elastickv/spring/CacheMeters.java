@@ -14,8 +14,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.cache.CacheManager;
 
 /**
- * Publishes the statistics of all Elastickv cache managers, including caches that are created later. The standard
- * meters have the same tags as the meters of Spring Boot's own caches, because Prometheus requires one set of tags.
+ * Publishes the statistics of the caches of all Elastickv cache managers, including caches that are created later. The
+ * standard cache meters get the same tags as the meters of Spring Boot's own caches. Prometheus requires all meters
+ * with one name to have the same set of tags.
  */
 record CacheMeters(ListableBeanFactory beans) implements MeterBinder {
     private static final String SUFFIX = "cachemanager";

@@ -35,7 +35,7 @@ record CacheProperties(
         @DefaultValue Near near,
         @DefaultValue Map<String, Single> caches) {
 
-    /** The settings of one cache, with the meanings that they have for all caches. */
+    /** The settings of one cache. Each setting has the same meaning as the setting of the same name for all caches. */
     record Single(
             @Nullable Duration timeToLive,
             @Nullable Duration timeToIdle,

@@ -12,9 +12,12 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Replaces each node bean with an observed view if {@code elastickv.observe-calls} is set. Maps, caches and sessions
- * are built from the node bean, so their calls are observed too. A node class of the application is not replaced,
- * because other beans may inject it by its class.
+ * Makes calls to the node produce Micrometer observations if {@code elastickv.observe-calls} is set. To do so, this
+ * class replaces each node bean with an observing proxy. Maps, caches and sessions are built from the node bean, so
+ * their calls are observed too.
+ *
+ * <p>If the application implements the node with its own class, that bean is not replaced. Other beans may inject the
+ * node by that class, which the proxy does not extend.
  */
 record CallObservation(Environment environment, ObjectProvider<ObservationRegistry> registries)
         implements BeanPostProcessor {
@@ -36,7 +39,10 @@ record CallObservation(Environment environment, ObjectProvider<ObservationRegist
         return registries.getIfAvailable(() -> ObservationRegistry.NOOP);
     }
 
-    /** Fetches the registry at its first use, because the beans that configure the registry may depend on the node. */
+    /**
+     * Looks up the observation registry only when the registry is first used. An earlier lookup could cause a cycle,
+     * because the beans that configure the registry may depend on the node.
+     */
     private record LazyRegistry(Supplier<ObservationRegistry> registry) implements ObservationRegistry {
         @Override
         public @Nullable Observation getCurrentObservation() {

@@ -13,9 +13,11 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Stands in for the node during a training run. Calls that return another interface of the API, such as a map or a
- * lock, are only recorded. The first call that needs an answer starts a node and replays the recorded calls in order.
- * Thread-safe.
+ * A stand-in that delays the start of the real node during a training run. In a training run, Spring starts the
+ * application context and then halts the JVM. Thread-safe.
+ *
+ * <p>A call that only returns another API object, such as a map or a lock, is recorded and starts no node. The first
+ * call that needs a real answer starts a node and replays the recorded calls in order.
  */
 final class DeferredNode {
     private final Queue<View> recorded = new ArrayDeque<>();
@@ -92,7 +94,10 @@ final class DeferredNode {
             return forward(method, arguments);
         }
 
-        /** Returns the name of the map that a call returns, so that asking for the name starts no node. */
+        /**
+         * If a recorded call returns a map, returns the name of that map. The stand-in for the map can then report its
+         * name without starting a node.
+         */
         private @Nullable String nameOf(Class<?> result, Object[] arguments) {
             if (result != DistributedMap.class) {
                 return null;

@@ -33,8 +33,8 @@ import org.springframework.core.env.Environment;
  * elastickv.seeds=10.0.0.1:7801,10.0.0.2:7801,10.0.0.3:7801
  * </pre>
  *
- * <p>Startup does not wait for the cluster to form. At shutdown, the node closes after the web server has completed its
- * requests and after the beans that depend on the node are destroyed.
+ * <p>The application's startup does not wait for the cluster to form. At shutdown, the web server first completes its
+ * requests, and the beans that depend on the node are destroyed. The node closes after both.
  */
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnProperty(name = "elastickv.enabled", matchIfMissing = true)
@@ -63,8 +63,9 @@ public final class ElastickvAutoConfiguration {
     }
 
     /**
-     * Starts the node. The bean is never lazy, because other nodes need this node even if the application has not used
-     * it yet. The launcher closes the node, because another context may share it.
+     * Starts the node. The bean is never lazy, because the other nodes of the cluster need this node even before the
+     * application uses it. Spring does not close the bean itself, because another application context may share the
+     * node. The {@code NodeLauncher} closes the node instead.
      */
     @Bean(destroyMethod = "")
     @Lazy(false)

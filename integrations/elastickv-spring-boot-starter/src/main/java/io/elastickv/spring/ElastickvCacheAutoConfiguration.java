@@ -35,7 +35,11 @@ import org.springframework.util.unit.DataSize;
 @ConditionalOnBean(ElastickvProperties.class)
 final class ElastickvCacheAutoConfiguration {
 
-    /** Spring Boot builds another cache manager from each of the listed beans, so each of them is a choice. */
+    /**
+     * Creates the Elastickv cache manager unless the application declares one of the beans that are listed below.
+     * Spring Boot builds a different cache manager from such a bean, so the bean shows that the application has chosen
+     * another provider.
+     */
     @Bean
     @ConditionalOnBean(CacheAspectSupport.class)
     @Conditional(ProviderChoice.ForCaches.class)
@@ -99,7 +103,10 @@ final class ElastickvCacheAutoConfiguration {
                 .orElse(result);
     }
 
-    /** Returns a cache's own value of a setting, or else the value for all caches. */
+    /**
+     * Returns the value of a setting for one cache. If the cache has no value of its own, returns the value that is
+     * configured for all caches.
+     */
     private static <P, T> Optional<T> pick(P own, P all, Function<P, @Nullable T> setting) {
         return Optional.ofNullable(setting.apply(own)).or(() -> Optional.ofNullable(setting.apply(all)));
     }

@@ -42,8 +42,9 @@ final class ElastickvJCacheAutoConfiguration {
     }
 
     /**
-     * Offers the node before any bean is created. Spring Boot and Hibernate ask the provider for a manager without
-     * declaring a dependency on the node, so the provider fetches the node bean on demand.
+     * Makes the node available to the JCache provider before any bean is created. Spring Boot and Hibernate ask the
+     * provider for a cache manager without declaring a dependency on the node bean. The node may therefore not exist
+     * yet, and the provider fetches the node bean on demand.
      */
     static final class NodeOffer implements BeanFactoryPostProcessor, DisposableBean {
         private @Nullable AutoCloseable offer;

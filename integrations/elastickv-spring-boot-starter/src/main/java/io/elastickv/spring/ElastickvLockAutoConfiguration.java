@@ -16,8 +16,8 @@ import org.springframework.core.Ordered;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Provides locks to ShedLock and Spring Integration. This class runs last, so that it also backs off from the lock
- * providers of other auto-configurations.
+ * Provides locks to ShedLock and Spring Integration. This auto-configuration runs last. If another auto-configuration
+ * has already defined a lock provider, this class therefore sees that provider and defines none.
  */
 @AutoConfiguration(after = ElastickvAutoConfiguration.class)
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)

@@ -16,8 +16,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The node's settings. An {@link ElastickvCustomizer} can change the settings that have no property. An unknown
- * property fails the startup, because a node with a misspelled {@code seeds} property would form a separate cluster.
+ * The node's settings. For settings that have no property, use an {@link ElastickvCustomizer}.
+ *
+ * <p>An unknown property makes the startup fail, because ignoring a typo could be harmful. For example, a node with a
+ * misspelled {@code seeds} property would form a separate cluster.
  *
  * @param enabled Whether to start a node.
  * @param name Name of the node. Must be unique in the cluster and the same at every start. Required, except for the
@@ -29,8 +31,8 @@ import org.springframework.util.unit.DataSize;
  *     set.
  * @param port Port at which other nodes reach this node. 0 selects a free port. Default: 7801, or 0 for a storage-less
  *     node and the development node.
- * @param seeds Addresses (host:port) of all initial members. Without seeds, join or dns, the node forms a single-node
- *     cluster.
+ * @param seeds Addresses (host:port) of all initial members. If none of the properties seeds, join and dns is set, the
+ *     node forms a single-node cluster.
  * @param join Addresses (host:port) of members of an existing cluster to join. An alternative to seeds.
  * @param bindHost Host on which the node listens, if different from the host at which other nodes reach it.
  * @param bindPort Port on which the node listens, if different from the port at which other nodes reach it.
@@ -126,7 +128,8 @@ record ElastickvProperties(
      * @param certificate File with the node's certificate and any intermediate certificates.
      * @param privateKey File with the node's private key.
      * @param authorities File with the trusted certificates.
-     * @param requireName DNS name that the certificates of other nodes must contain, instead of their hosts.
+     * @param requireName DNS name that the certificates of other nodes must contain. If set, the certificates need not
+     *     name the nodes' hosts.
      */
     record Certificates(
             @Nullable String certificate,
@@ -191,7 +194,10 @@ record ElastickvProperties(
         return builder;
     }
 
-    /** Returns a value that is equal for two sets of properties if they describe the same node. */
+    /**
+     * Returns an object that identifies the node that these properties describe. Two sets of properties for the same
+     * node return equal objects.
+     */
     Object identity() {
         return Arrays.asList(name, dataDirectory, host, port, bindHost, bindPort, seeds, join, dns, sharedSecret, tls);
     }

@@ -59,7 +59,10 @@ final class ElastickvSessionAutoConfiguration {
         }
     }
 
-    /** Applies the timeout to every Elastickv repository that has none, including the application's own beans. */
+    /**
+     * Applies the configured session timeout to every Elastickv session repository that has no timeout of its own.
+     * Repositories that the application declares as beans are included.
+     */
     @Bean
     static BeanPostProcessor elastickvSessionTimeout(Environment environment) {
         return new BeanPostProcessor() {

@@ -26,7 +26,8 @@ import org.springframework.util.StringUtils;
 
 /**
  * Registers the servlet filter and applies the cookie settings for an Elastickv session repository. Spring Boot 4 does
- * so only if its separate session module is present, so this class runs after that module and fills the gaps.
+ * both only if its separate session module is present. This class runs after that module, and configures whatever is
+ * still missing.
  */
 @AutoConfiguration(
         after = ElastickvSessionAutoConfiguration.class,
@@ -38,7 +39,10 @@ final class ElastickvSessionFilterAutoConfiguration {
     private static final String COOKIE = "server.servlet.session.cookie.";
     private static final String FILTER = "springSessionRepositoryFilter";
 
-    /** Spring Session's constant for this attribute is in a class that needs Spring Security. */
+    /**
+     * The attribute name is copied from Spring Session. Referring to Spring Session's constant would load a class that
+     * needs Spring Security.
+     */
     private static final String REMEMBER_ME = "org.springframework.session.security.web.authentication"
             + ".SpringSessionRememberMeServicesREMEMBER_ME_LOGIN_ATTR";
 
@@ -65,13 +69,17 @@ final class ElastickvSessionFilterAutoConfiguration {
         return cookie;
     }
 
-    /** Copies the settings that Spring Session takes from the container when no serializer bean exists. */
+    /**
+     * Copies the servlet container's session cookie settings to the cookie serializer. Spring Session copies these
+     * settings itself only if no serializer bean exists.
+     */
     private static void copyContainerSettings(ServletContext context, DefaultCookieSerializer cookie) {
         SessionCookieConfig container;
         try {
             container = context.getSessionCookieConfig();
         } catch (UnsupportedOperationException e) {
-            // A container may deny this call to listeners that were added by a program. The properties still apply.
+            // A servlet container may refuse to show its cookie settings to a listener that was added programmatically.
+            // The cookie settings from the application's properties still apply.
             return;
         }
         Optional.ofNullable(container.getName()).ifPresent(cookie::setCookieName);

@@ -19,8 +19,15 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Decides which node an application context gets, starts that node, and closes it with the context. The node is the
- * configured node, the development node if nothing is configured, or a temporary node in a test or a training run.
+ * Starts the node for an application context, and closes the node together with the context. The kind of node depends
+ * on the situation:
+ *
+ * <ul>
+ *   <li>Normally, the context gets the configured node.
+ *   <li>If nothing is configured, the context gets a single development node.
+ *   <li>A test gets a temporary node. So does a training run, in which Spring starts the context and then halts the
+ *       JVM.
+ * </ul>
  */
 final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(NodeLauncher.class);
@@ -76,7 +83,11 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         return builder;
     }
 
-    /** On a cloud platform, each replica would run a node of its own, and all replicas could hold the same lock. */
+    /**
+     * Checks that a standalone development node may start, which by default is forbidden on a cloud platform. There,
+     * each instance of the application would start its own separate cluster. Several instances could then hold the same
+     * lock at once.
+     */
     private void checkDevelopmentIsAllowed(boolean test) {
         Boolean allowed = properties.development();
         if (allowed != null && !allowed) {
@@ -106,14 +117,19 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         try {
             return own(builder);
         } catch (IllegalArgumentException e) {
-            // A customizer may have set seeds, which need the configured address. Other mistakes fail again.
+            // The start may have failed because a customizer has set seeds, which require the node to use its
+            // configured address. Try again with that address. If the cause was another invalid setting, the second
+            // attempt fails too.
             return own(builder.address(
                     Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
                     Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));
         }
     }
 
-    /** The customizers are left out, because they may name the production directory or cluster. */
+    /**
+     * Starts a temporary node for a training run. The application's customizers are not applied, because they may point
+     * the node at the production directory or cluster.
+     */
     private ElastickvNode startForTraining() {
         LOG.warn("A bean uses Elastickv during its initialization, so this training run starts a temporary node."
                 + " The configured directory and port are not used.");

@@ -38,9 +38,9 @@ final class NodeProbes {
     }
 
     /**
-     * Returns whether the node should receive traffic. Once the node has caught up with its shards, it stays ready
-     * unless the node itself fails. If readiness continued to depend on the shards, an outage of one shard would take
-     * all application instances out of service.
+     * Returns whether the node should receive traffic. The node becomes ready when it has first caught up with its
+     * shards. From then on, only a failure of the node itself makes the node unready. Later shard outages are ignored,
+     * because an outage of one shard would otherwise take all application instances out of service.
      */
     boolean isReady() {
         return !hasFailed() && (caughtUp || readiness().isReady());

@@ -14,8 +14,9 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * A condition that matches unless the application has chosen another provider for a feature. The feature's
- * {@code enabled} property overrides the detection in both directions.
+ * A Spring condition that decides whether Elastickv provides a feature, such as caching. If the feature's
+ * {@code enabled} property is set, the property decides. Without the property, the condition matches unless the
+ * application has chosen another provider.
  */
 abstract class ProviderChoice extends SpringBootCondition {
     private static final String JCACHE_PROVIDER = "javax.cache.spi.CachingProvider";
@@ -26,7 +27,10 @@ abstract class ProviderChoice extends SpringBootCondition {
         this.property = property;
     }
 
-    /** Returns the property or class that shows the choice of another provider. */
+    /**
+     * Returns the name of a property or class that shows that the application has chosen another provider. The result
+     * is empty if there is no such sign.
+     */
     abstract Optional<String> otherChoice(ConditionContext context);
 
     @Override

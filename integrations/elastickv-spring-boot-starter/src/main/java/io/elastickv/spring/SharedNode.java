@@ -8,9 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that the application contexts of one JVM share, as they would share a database. Spring's test framework keeps
- * one context open while it starts the next, and both have the same data directory and port. The last context to
- * release the node closes it. Thread-safe.
+ * A node that several application contexts in one JVM share, as they would share a database. The node is closed when
+ * the last context releases it. Thread-safe.
+ *
+ * <p>Sharing is needed in tests, because Spring's test framework keeps one context open while starting the next. Both
+ * contexts have the same data directory and port, so the second context cannot start its own node.
  */
 final class SharedNode {
     private static final Logger LOG = LoggerFactory.getLogger(SharedNode.class);
@@ -31,9 +33,12 @@ final class SharedNode {
     }
 
     /**
-     * Starts a node, or joins the users of the node that occupies the directory. The start is tried first, because a
-     * customizer may have given the builder a directory and a port that the identity does not show. For the same
-     * reason, several running nodes can have the identity. The occupant is then unknown, and the start fails.
+     * Starts a node. If a node in this JVM already uses the data directory, returns that running node for sharing. The
+     * running node is found by {@code identity}, which is derived from the properties.
+     *
+     * <p>Starting is always tried first, because equal identities do not prove that two contexts want the same node. A
+     * customizer may have changed the directory and the port. If several running nodes have the identity, this method
+     * cannot tell which node uses the directory, and throws an exception.
      */
     static synchronized SharedNode acquire(Object identity, Elastickv builder) {
         try {

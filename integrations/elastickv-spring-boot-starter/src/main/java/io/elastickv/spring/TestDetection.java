@@ -20,7 +20,10 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.io.Resource;
 
-/** Recognizes a {@code @SpringBootTest}, and the properties that such a test merely inherits from its application. */
+/**
+ * Detects whether the application runs in a {@code @SpringBootTest}. This class also tells the test's own properties
+ * from the properties that the test inherits from the application's main configuration.
+ */
 final class TestDetection {
     /** Spring Boot sets this property in the context of every {@code @SpringBootTest}. */
     private static final String MARKER = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
@@ -31,7 +34,7 @@ final class TestDetection {
 
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^:}$]+)");
 
-    /** The sources of values such as {@code user.home}, which are the same with and without a test. */
+    /** The property sources that exist both in tests and in production, such as the source of {@code user.home}. */
     private static final Set<String> GENERAL_SOURCES = Set.of(
             StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME,
             StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
@@ -43,7 +46,10 @@ final class TestDetection {
         return environment.containsProperty(MARKER);
     }
 
-    /** Returns whether a test inherits the application's data directory, and names no cluster of its own. */
+    /**
+     * Returns whether a test would use the application's production node. That is the case if the data directory comes
+     * from the main configuration and the test configures no cluster of its own.
+     */
     static boolean inheritsNode(Environment environment) {
         return isInherited(environment, "elastickv.data-directory")
                 && Stream.of("elastickv.seeds", "elastickv.join", "elastickv.dns")
@@ -59,7 +65,10 @@ final class TestDetection {
                 .isPresent();
     }
 
-    /** A value such as {@code ${seeds}} is not inherited if the test defines the placeholder. */
+    /**
+     * Returns whether a property comes from the application's main configuration. If the value contains a placeholder
+     * that the test defines, such as {@code ${seeds}}, the property counts as the test's own.
+     */
     private static boolean isInherited(Environment environment, ConfigurationProperty property) {
         return isFromMainResource(property.getOrigin())
                 && PLACEHOLDER

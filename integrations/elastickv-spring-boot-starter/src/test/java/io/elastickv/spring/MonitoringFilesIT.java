@@ -44,12 +44,17 @@ class MonitoringFilesIT {
     /** The labels that Prometheus adds to the scraped series. */
     private static final Set<String> TARGET_LABELS = Set.of("job", "instance");
 
-    /** A name with an underscore that is neither a function nor a variable, and its optional label matchers. */
+    /**
+     * Matches a metric in a Prometheus query, together with any label matchers. A metric is recognized as a name that
+     * contains an underscore and is not a function or a variable.
+     */
     private static final Pattern SELECTOR = Pattern.compile("\\b([a-z]+_[a-z_]+)\\b(?! ?\\()(\\{[^}]*})?");
 
     private static final Pattern MATCHER = Pattern.compile("(\\w+)(=~|!=|=)\"([^\"]*)\"");
 
-    /** The labels in groupings, in legends, in annotations and in the queries of variables. */
+    /**
+     * Matches the label names that are used in groupings, legends, annotations and the queries of dashboard variables.
+     */
     private static final Pattern LABELS =
             Pattern.compile("(?:\\b(?:by|on) \\(|\\{\\{(?=\\w)|\\$labels\\.|label_values\\([^,]*, )([\\w, ]+)");
 

@@ -29,8 +29,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
 /**
- * Tests the starts that need a separate JVM, because they halt the JVM or write to its working directory. One JVM runs
- * the application three times, and the last run halts it.
+ * Tests the kinds of application start that need a separate JVM. These starts halt the JVM or write to the working
+ * directory. A single separate JVM runs the application three times, and the last run halts that JVM.
  */
 class SeparateProcessIT {
     private static final String NEXT_RUN = "The next run starts.";

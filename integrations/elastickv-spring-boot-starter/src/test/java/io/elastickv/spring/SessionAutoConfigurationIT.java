@@ -164,7 +164,8 @@ class SessionAutoConfigurationIT {
                         created.add(event.getSession().getId());
                     }
                 })
-                // The repository does not wait long for its watch, so the first sessions may produce no event.
+                // The repository waits only briefly for its subscription to session changes. Sessions that are created
+                // before the subscription is active may produce no event.
                 .run(context -> await().atMost(Duration.ofSeconds(60)).until(() -> {
                     cookieOfNewSession(context);
                     return !created.isEmpty();

@@ -4,8 +4,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Shortens the parts of keys and names that may be session IDs or access tokens. Whoever knows a session ID can take
- * over the session, so the status page shows only the beginning of such a part.
+ * Hides possible session IDs and access tokens in keys and names. Anyone who knows a session ID can take over the
+ * session. The status page therefore shows only the first characters of any text that looks like an ID or a token.
  */
 final class Masking {
 
@@ -23,8 +23,9 @@ final class Masking {
     }
 
     /**
-     * Shortens a key like a name, and also shortens the key's hash tag. The session repository stores every session ID
-     * as a hash tag, so this method also hides IDs that a custom generator has created in any other format.
+     * Hides possible secrets in a key, like {@link #name}, and also shortens the key's hash tag. The session repository
+     * stores every session ID as a hash tag. Shortening the tag therefore hides session IDs of any format, including
+     * IDs from a custom generator.
      */
     static String key(String key) {
         int open = key.indexOf('{');

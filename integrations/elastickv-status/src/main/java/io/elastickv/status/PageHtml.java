@@ -8,15 +8,18 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /**
- * The HTML of the status page, which is assembled when it is first needed. The HTML contains no data. The page's script
- * requests the data and inserts it as text.
+ * The HTML of the status page, assembled on first use. The HTML itself contains no cluster data. A script in the page
+ * requests the data and inserts the data as plain text.
  */
 final class PageHtml {
 
     private static final String STYLE = Assets.style();
     private static final String SCRIPT = Assets.charts() + Assets.read(PageHtml.class, "status.js");
 
-    /** Allows only the page's own script and style sheet, and forbids the script to turn strings into markup. */
+    /**
+     * The Content-Security-Policy of the page. The policy allows only the page's own script and style sheet, and
+     * forbids the script to turn strings into markup.
+     */
     static final String POLICY = "default-src 'none'; script-src " + hash(SCRIPT) + "; style-src " + hash(STYLE)
             + "; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'"
             + "; require-trusted-types-for 'script'; trusted-types 'none'";

@@ -128,8 +128,9 @@ final class StatusJson {
     }
 
     /**
-     * Writes the first elements whose names contain the filter, and the number of elements. The filter is compared with
-     * the masked names, because a viewer could otherwise find out a hidden part one character at a time.
+     * Writes the first few elements whose names contain the filter text, and the number of elements. The filter is
+     * compared with the masked names, in which secrets are hidden. With the real names, a viewer could guess a hidden
+     * secret one character at a time.
      */
     private static <T> void rows(Json json, List<T> all, Function<T, String> name, String filter, Consumer<T> members) {
         String wanted = Masking.name(filter).toLowerCase(Locale.ROOT);
@@ -173,7 +174,7 @@ final class StatusJson {
         while (decoder.decode(in, out, true).isError()) {
             out.put("\\x").put(HexFormat.of().toHexDigits(in.get()));
         }
-        // Truncate after masking, because an ID that has been cut off would not be recognized.
+        // Mask secrets first and truncate afterwards. A truncated session ID would no longer be recognized as a secret.
         String masked = Masking.key(out.flip().toString());
         return masked.length() > MAX_KEY_LENGTH ? masked.substring(0, MAX_KEY_LENGTH) + "..." : masked;
     }

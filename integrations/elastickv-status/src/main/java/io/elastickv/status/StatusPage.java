@@ -37,18 +37,25 @@ import java.util.stream.Stream;
  * <p>The page queries the cluster only when {@link #json} is called, and all viewers share the results. An instance
  * needs no closing, because its threads end a few seconds after the last call. This class is thread-safe.
  *
- * <p>The page shows no values, but it shows the names of maps and locks, and keys that receive much traffic. Parts that
- * look like session IDs are masked. Other personal data is not, so restrict access to the page.
+ * <p>The status page shows no stored values, but it does show the names of maps and locks, and the keys that receive
+ * much traffic. Text that looks like a session ID is masked. Other personal data in names and keys stays visible, so
+ * restrict access to the page.
  */
 public final class StatusPage {
 
     private static final Duration HISTORY = Duration.ofMinutes(5);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
-    /** A late sample would be drawn at the wrong time, so the query for the heat map gives up sooner. */
+    /**
+     * The timeout of the query for the heat map. This timeout is shorter than that of the other queries, because a late
+     * sample would be drawn at the wrong time.
+     */
     private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Slightly shorter than the second between two requests of a browser, so that each request gets new data. */
+    /**
+     * How long the queried loads are reused. A browser asks once per second, and this interval is slightly shorter, so
+     * that each request gets new data.
+     */
     private static final Duration LOAD_INTERVAL = Duration.ofMillis(900);
 
     private static final Duration LOCK_INTERVAL = Duration.ofSeconds(3);
@@ -103,8 +110,9 @@ public final class StatusPage {
     }
 
     /**
-     * Runs a query that needs a recent cluster version. A node that has never reached the cluster does not know the
-     * version, so the query's own message would wrongly ask for an upgrade.
+     * Runs a query that older releases do not support, and corrects a misleading error message. A node that has never
+     * reached the cluster does not know the cluster's version. On such a node, the query's own message would wrongly
+     * ask for an upgrade.
      */
     private <T> T explainIfNotJoined(Supplier<T> query) {
         try {
@@ -136,8 +144,9 @@ public final class StatusPage {
     }
 
     /**
-     * Returns the HTML document. The document is always the same, and contains its script, its style sheet and a
-     * Content-Security-Policy. The script requests {@code data}, below the document's own path, once per second.
+     * Returns the HTML document of the status page. The document never changes, and includes the script, the style
+     * sheet and a Content-Security-Policy. Once per second, the script requests the path {@code data} below the
+     * document's path.
      *
      * @return the HTML document, which consists of ASCII characters
      */
@@ -151,10 +160,10 @@ public final class StatusPage {
      *
      * <p>The format is private to the page and may change in any release.
      *
-     * @param afterMillis the request parameter {@code after}, which excludes the traffic samples that the browser
-     *     already has; 0 includes all samples
-     * @param filter the request parameter {@code filter}, which is text that the names of the listed maps and locks
-     *     must contain; an empty string matches all names
+     * @param afterMillis the request parameter {@code after}. Only traffic samples after this time are returned,
+     *     because the browser already has the earlier samples. Pass 0 to get all samples.
+     * @param filter the request parameter {@code filter}. Only maps and locks whose names contain this text are listed.
+     *     An empty string matches all names.
      * @return a JSON object, which consists of ASCII characters
      */
     public String json(long afterMillis, String filter) {

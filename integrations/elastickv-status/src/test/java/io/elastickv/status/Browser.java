@@ -57,7 +57,7 @@ final class Browser implements AutoCloseable {
         return found.orElseThrow(() -> new AssertionError(message));
     }
 
-    /** Starts the browser, which keeps its profile and its log in the given directory. */
+    /** Starts the browser, with the browser profile and the log file in the given directory. */
     static Browser start(Path executable, Path directory) throws IOException {
         Path log = directory.resolve("browser.log");
         List<String> command = new ArrayList<>(List.of(
@@ -80,7 +80,8 @@ final class Browser implements AutoCloseable {
                 "--user-data-dir=" + directory,
                 "about:blank"));
         if (System.getProperty("user.name").equals("root")) {
-            // Chromium refuses to start as root with its sandbox. The browser opens only the test's pages.
+            // Disable the sandbox, because Chromium refuses to start as root with the sandbox. That is acceptable here,
+            // because the browser opens only the test's pages.
             command.add(1, "--no-sandbox");
         }
         Browser browser = new Browser(new ProcessBuilder(command)
@@ -220,7 +221,10 @@ final class Browser implements AutoCloseable {
         Files.write(file, Base64.getDecoder().decode(png));
     }
 
-    /** Asks the browser to exit, so that it deletes its temporary files, and then ends any remaining process. */
+    /**
+     * Asks the browser to exit, and then kills any remaining browser process. Asking first lets the browser delete its
+     * temporary files.
+     */
     @Override
     public void close() {
         List<ProcessHandle> children = process.descendants().toList();

@@ -16,7 +16,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A node of an empty cluster whose answers a test can replace. A method that changes the cluster fails. */
+/**
+ * A fake node of an empty cluster. A test can replace the answers of the node's methods. Any method that would change
+ * the cluster throws an exception.
+ */
 final class FakeNode {
 
     private final Map<String, Callable<?>> answers = new ConcurrentHashMap<>();

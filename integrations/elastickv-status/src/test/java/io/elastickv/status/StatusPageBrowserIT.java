@@ -72,7 +72,8 @@ final class StatusPageBrowserIT {
     @Test
     void showsAHotSpotAPauseAndAnOutage() throws Exception {
         Path executable = Browser.find();
-        // The profile is not a @TempDir, because a child process of the browser may write to it while it is deleted.
+        // The browser profile is not a @TempDir. A child process of the browser may still write to the directory during
+        // the deletion.
         Path profile = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "browser");
         try (Browser started = Browser.start(executable, profile);
                 LocalCluster cluster = LocalCluster.builder()
@@ -85,7 +86,8 @@ final class StatusPageBrowserIT {
             browser = started;
             cluster.awaitReady(TIMEOUT);
             ElastickvNode node = cluster.node(0);
-            // The screenshots show the planner's own decisions. Otherwise, the planner must not compete with the test.
+            // If screenshots are requested, leave automatic rebalancing on, so that the pictures show the cluster's own
+            // decisions. In a normal run, automatic rebalancing must not interfere with the test's requests.
             node.admin().setAutomation(SCREENSHOTS == null ? Automation.OFF : Automation.ALL, TIMEOUT);
             createMapsAndLocks(cluster);
             browser.useColorScheme("light");
@@ -127,17 +129,18 @@ final class StatusPageBrowserIT {
         map.put("first", "a secret value");
         map.put("second", "a secret value");
         cluster.node(0).map("carts", Codecs.utf8(), Codecs.utf8()).put("ann", "one book");
-        // The long lease keeps the holder and the waiter alive even if the machine stalls.
+        // Use a long lease, so that the lock's holder and waiter do not expire if the machine stalls.
         cluster.node(1).coordination().withLease(LEASE).lock(LOCK).lock();
         FencedLock contended = cluster.node(2).coordination().withLease(LEASE).lock(LOCK);
-        // The request fails when its node is stopped. With execute, Awaitility would report that as a test failure.
+        // The request fails when its node is stopped. If the task were started with execute, Awaitility would report
+        // the uncaught exception as a test failure.
         Future<?> unused = threads.submit(contended::lock);
     }
 
     /**
-     * Reads one key far more often than the 100 times per second at which a key counts as hot. Local reads wait for
-     * neither a leader nor the network, so a slow machine reaches that rate too. The pauses leave CPU time for the
-     * browser.
+     * Makes one key hot by reading the key far more often than the threshold of 100 times per second. The reads are
+     * local and wait for neither a leader nor the network, so even a slow machine reaches that rate. Short pauses leave
+     * CPU time for the browser.
      */
     private void readHotKey(ElastickvNode node) {
         while (trafficRuns.get()) {
@@ -192,8 +195,9 @@ final class StatusPageBrowserIT {
     }
 
     /**
-     * Returns the brightness of each band at the right edge of the heat map, or {@link #NOT_PAINTED}. A band is two
-     * pixels high. The brighter pixel is used, because a shard boundary may cover the other pixel.
+     * Returns the brightness of each band (row) at the right edge of the heat map. An unpainted band yields
+     * {@link #NOT_PAINTED}. Each band is two pixels high. This method uses the brighter pixel, because the line of a
+     * shard boundary may cover the other pixel.
      */
     private List<Integer> newestColumn() {
         JsonNode column = browser.evaluate("""

@@ -26,9 +26,9 @@ import java.lang.annotation.Target;
  * }
  * </pre>
  *
- * <p>The application's data directory, addresses, seeds, discovery and TLS settings are not used, even if the
- * application declares its own {@code ElastickvNode} bean. The application's {@code ElastickvCustomizer} beans, and the
- * properties that tune a node, apply to all nodes.
+ * <p>The test cluster does not use the application's data directory, addresses, seeds, discovery or TLS settings. That
+ * holds even if the application declares its own {@code ElastickvNode} bean. The application's
+ * {@code ElastickvCustomizer} beans and tuning properties do apply, to all nodes of the test cluster.
  *
  * <p>Each application context has its own cluster, so any number of cached contexts can coexist. Tests that share a
  * context share the stored data. The cluster is ready before the application's beans receive the node, and is deleted
@@ -52,8 +52,9 @@ public @interface ElastickvTest {
     int nodes() default 1;
 
     /**
-     * Returns the names of the nodes, as an alternative to {@link #nodes}. The first name is that of the application's
-     * node. An application on the jgroups-raft engine lists its founding members here.
+     * Returns the names of the nodes, as an alternative to giving their number in {@link #nodes}. The application's
+     * node gets the first name. If the application uses the jgroups-raft engine, list the names of the cluster's
+     * initial members here.
      *
      * @return the names of the nodes, or an empty array for the default names
      */

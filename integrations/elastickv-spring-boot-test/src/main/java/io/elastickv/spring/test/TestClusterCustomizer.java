@@ -31,8 +31,8 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        // The starter still binds the properties, whose production values may be placeholders that a test cannot
-        // resolve.
+        // The starter binds the Elastickv properties even though the test cluster replaces the node. Binding could
+        // fail, because the production values may be placeholders that a test cannot resolve.
         Map<String, Object> properties =
                 Map.of("elastickv.name", names.get(0), "elastickv.port", 0, "elastickv.bind-port", 0);
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(CLUSTER_BEAN, properties));
@@ -74,7 +74,9 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
         return cluster.start();
     }
 
-    /** Applies the properties that affect how a node behaves. The other properties describe where the node runs. */
+    /**
+     * Applies the properties that affect how a node behaves. Properties that describe where the node runs are skipped.
+     */
     private static void tune(Elastickv node, Binder properties) {
         properties.bind("elastickv.shards", Integer.class).ifBound(node::shards);
         properties.bind("elastickv.replication-factor", Integer.class).ifBound(node::replicationFactor);

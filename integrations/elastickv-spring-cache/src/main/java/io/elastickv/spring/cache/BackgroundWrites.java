@@ -18,15 +18,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the writes of one cache whose callers do not wait (ADR 0052). Thread-safe.
+ * Applies the background writes of one cache, which are the writes whose callers do not wait for the result (ADR 0052).
+ * Thread-safe.
  *
- * <p>The writes of a key are applied in order, and a waiting write is replaced by the next write of its key. A clear
- * starts after the running writes, and later writes start after the clear.
+ * <p>The writes of one key are applied in order. If a write is still queued when the same key is written again, the new
+ * write replaces the queued write. A clear of the cache waits for the running writes, and later writes wait for the
+ * clear.
  *
- * <p>A cache may lose a value, but must not keep an outdated one. A put therefore becomes a removal if the put fails or
- * if its value does not fit into the {@link QueueBudget}. A put also becomes a removal if another write fails while the
- * put is waiting, because other nodes may change or evict the key before the outage ends. If the budget is exceeded,
- * one clear replaces all waiting writes. Removals and clears are repeated until they succeed.
+ * <p>A cache may lose a value, but must never keep an outdated value. If a background put cannot be applied safely, the
+ * put therefore turns into a removal of the key. There are three such cases:
+ *
+ * <ul>
+ *   <li>The put fails.
+ *   <li>The value does not fit into the {@link QueueBudget}, the heap limit for queued writes.
+ *   <li>Another write fails while the put is queued. The failure suggests an outage, during which other nodes may
+ *       change or evict the key.
+ * </ul>
+ *
+ * <p>If the queued writes exceed their heap limit, they are all replaced by one clear of the cache. Removals and clears
+ * are repeated until they succeed.
  */
 final class BackgroundWrites {
     static final int MAX_RUNNING = 256;
@@ -34,7 +44,10 @@ final class BackgroundWrites {
     private static final int BYTES_PER_WRITE = 160;
     private static final Executor RETRIES = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
 
-    /** Ends the attempts of a manager that was abandoned together with its node. */
+    /**
+     * How long failed writes are retried. The limit stops endless retries if the application has abandoned the cache
+     * manager and its node.
+     */
     private static final long RETRY_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private static final long WAIT_SECONDS = 30;
@@ -48,7 +61,10 @@ final class BackgroundWrites {
         CompletableFuture<?> clearAsync();
     }
 
-    /** The effect of the unfinished writes on a key. The value is null if the writes remove the key. */
+    /**
+     * The value that a key will have once the unfinished background writes are applied. The value is null if the writes
+     * remove the key.
+     */
     record Pending(@Nullable Bytes value) {}
 
     private static final class Write {
@@ -60,7 +76,10 @@ final class BackgroundWrites {
         @Nullable
         Bytes value;
 
-        /** The number of failed attempts in this cache at the time when the value was queued. */
+        /**
+         * The cache's count of failed writes at the moment when this value was queued. A higher count later shows that
+         * a write failed while this value was waiting.
+         */
         long failuresBefore;
 
         boolean started;
@@ -81,10 +100,12 @@ final class BackgroundWrites {
     private final RareWarning overflowed;
     private final RareWarning abandoned;
 
-    /** Whether no write is unfinished. Reads check this field first, so that they normally need no lock. */
+    /**
+     * True if all background writes have finished. Reads check this field first, so that they normally need no lock.
+     */
     private volatile boolean idle = true;
 
-    // The remaining fields, and the fields of the writes, are guarded by this.
+    // The monitor of this object guards the fields below and the fields of all Write objects.
     private final Map<String, Write> waiting = new LinkedHashMap<>();
     private final Map<String, Write> running = new HashMap<>();
     private @Nullable Write waitingClear;
@@ -124,7 +145,8 @@ final class BackgroundWrites {
                 write.failuresBefore = failures;
                 budget.add(value.length());
             }
-            // A cache with few waiting writes is not cleared, because other caches have used up the budget.
+            // All caches share the budget. If this cache has only a few queued writes, other caches must have used up
+            // the budget, so do not clear this cache.
             full = budget.isExceeded() && waiting.size() > MAX_RUNNING;
         }
         if (full) {
@@ -158,7 +180,10 @@ final class BackgroundWrites {
         return idle;
     }
 
-    /** Returns what a read of the key must return, or null if no unfinished write affects the key. */
+    /**
+     * Returns the result that a read of the key must have in view of the unfinished background writes. Returns null if
+     * no unfinished write affects the key.
+     */
     @Nullable
     Pending pending(String key) {
         if (idle) {
@@ -254,7 +279,8 @@ final class BackgroundWrites {
         } else {
             result = value == null ? target.removeAsync(write.key) : target.putAsync(write.key, value);
         }
-        // The next write must not start on this stack, because calls to a closed node complete immediately.
+        // If the write has already completed, handle the result on another thread. Calls to a closed node complete
+        // immediately, so starting the next write on this thread could recurse deeply.
         var unused = result.isDone()
                 ? result.whenCompleteAsync((any, failure) -> ended(write, failure))
                 : result.whenComplete((any, failure) -> ended(write, failure));
@@ -296,7 +322,10 @@ final class BackgroundWrites {
         }
     }
 
-    /** Returns the value of a write, after turning the write into a removal if it has waited during a failure. */
+    /**
+     * Returns the value that a write should store, or null for a removal. If another write failed while this write was
+     * queued, the value may be outdated, so this method first turns the write into a removal.
+     */
     private @Nullable Bytes currentValue(Write write) {
         if (write.value != null && !write.started && write.failuresBefore != failures) {
             counters.skippedPuts.increment();

@@ -21,9 +21,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes the entries of one cache in the cluster. Each operation has a blocking and a non-blocking form. The
- * blocking form does not wait for a future of the node, so the form is safe on the node's callback threads.
- * Thread-safe.
+ * Reads and writes the entries of one cache in the cluster. Thread-safe.
+ *
+ * <p>Each operation has a blocking and a non-blocking form. The blocking form calls the node's blocking API instead of
+ * waiting for a future. The blocking form is therefore safe even on the threads that complete the node's futures.
  */
 final class CacheEntries implements BackgroundWrites.Target {
     static final String MAP_PREFIX = "spring.cache.";
@@ -31,7 +32,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     /**
      * The result of a read.
      *
-     * @param value the cached value, which is empty for a cached null; null if the entry is absent or unreadable
+     * @param value the cached value. An empty optional means that the application cached a null. A null reference means
+     *     that the entry is absent or cannot be decoded.
      * @param version the version of the entry, or 0 if the entry is absent
      */
     @SuppressWarnings("NullableOptional") // A miss must differ from a cached null.
@@ -65,7 +67,7 @@ final class CacheEntries implements BackgroundWrites.Target {
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
     }
 
-    /** Returns the key of the map for a key of the application. */
+    /** Converts an application's cache key to the key under which the entry is stored in the map. */
     String keyOf(Object key) {
         String text = CacheKeys.text(key);
         boolean tooLong =
@@ -73,7 +75,10 @@ final class CacheEntries implements BackgroundWrites.Target {
         return tooLong ? CacheKeys.digest(text) : text;
     }
 
-    /** Returns the name of the lock for loads of a key. The name has a digest, because the key may be too long. */
+    /**
+     * Returns the name of the cluster-wide lock that guards the loading of a key. The name contains a digest of the
+     * key, because the key itself may be too long for a lock name.
+     */
     String lockOf(String key) {
         return "spring.cache:" + UUID.nameUUIDFromBytes(map.storeKey(key).toByteArray());
     }
@@ -151,7 +156,8 @@ final class CacheEntries implements BackgroundWrites.Target {
     /**
      * Stores a value if the entry still has the given version.
      *
-     * @throws OverloadedException if there is no room, because the caller relies on the value being stored
+     * @throws OverloadedException if there is no memory for the value. The write is not skipped silently, because the
+     *     caller relies on the value being stored.
      */
     boolean replace(String key, long version, Bytes value) {
         Optional<Boolean> replaced = memory.writeIfRoom(key, value, () -> map.compareAndSet(key, version, value));
@@ -186,8 +192,10 @@ final class CacheEntries implements BackgroundWrites.Target {
     }
 
     /**
-     * Calls the loader if the key has no readable value. Caches the loaded value if there is room, and if the key was
-     * not changed or evicted during the load. Returns the cached value if another caller has stored a value first.
+     * Returns the cached value of a key, and calls the loader if the key has no readable value.
+     *
+     * <p>The loaded value is cached only if there is enough memory and the key was not changed or evicted during the
+     * load. If another caller has stored a value in the meantime, this method returns that value instead.
      */
     Optional<Object> load(String key, Supplier<Optional<Object>> loader) {
         Found before = read(key);
@@ -272,7 +280,10 @@ final class CacheEntries implements BackgroundWrites.Target {
         return memory.hasRoom();
     }
 
-    /** Returns false if the failure means that the cluster had no capacity for a write, and throws otherwise. */
+    /**
+     * Handles a failed write. If the cluster only lacked capacity for the write, this method returns false. Any other
+     * failure is thrown.
+     */
     private boolean refused(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof OverloadedException overloaded) {
@@ -282,7 +293,10 @@ final class CacheEntries implements BackgroundWrites.Target {
         throw new CompletionException(cause);
     }
 
-    /** Counts the result of a load, which is empty if there was no room. A cancelled load is not counted. */
+    /**
+     * Updates the statistics after an attempt to cache a loaded value. An empty argument means that there was no memory
+     * for the value. A cancelled load is not counted.
+     */
     private boolean countCommit(Optional<Boolean> committed) {
         return committed.isEmpty() ? count(false) : committed.get() && count(true);
     }

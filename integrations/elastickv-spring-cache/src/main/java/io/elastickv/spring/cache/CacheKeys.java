@@ -39,9 +39,11 @@ import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Converts cache keys to text, so that two keys have the same text exactly when the keys are equal. The usual
- * conversions do not guarantee this. {@code toString} confuses the arguments ("a, b", "c") with ("a", "b, c"), and Java
- * serialization depends on object identity.
+ * Converts cache keys to text. Equal keys get the same text, and different keys get different texts.
+ *
+ * <p>The usual conversions do not give that guarantee. With {@code toString}, the argument lists ("a, b", "c") and
+ * ("a", "b, c") get the same text. With Java serialization, equal keys can get different bytes, because the bytes
+ * depend on object identity.
  */
 final class CacheKeys {
     private static final List<Class<?>> PRINTABLE = List.of(
@@ -85,8 +87,8 @@ final class CacheKeys {
             return group("set", set.stream().map(CacheKeys::convert).sorted());
         }
         if (key instanceof SimpleKey) {
-            // SimpleKey has no getter for its arguments, so read the private field. The field is part of the serialized
-            // form of SimpleKey, so its name is stable.
+            // SimpleKey has no getter for the method arguments, so read the private field. The field's name is unlikely
+            // to change, because the field is part of the serialized form of SimpleKey.
             return "arguments:" + convert(new DirectFieldAccessor(key).getPropertyValue("params"));
         }
         Class<?> type = key.getClass();
@@ -102,7 +104,8 @@ final class CacheKeys {
         if (PRINTABLE.stream().anyMatch(printable -> printable.isAssignableFrom(type))) {
             return group(type.getName(), Stream.of(key.toString()));
         }
-        // The rules above come first, because they determine the keys that earlier releases have stored.
+        // Try the following conversions last. Earlier releases stored keys with the conversions above, so those must
+        // keep priority.
         return jdkText(key)
                 .or(() -> springDataText(key))
                 .or(() -> fieldsText(key))

@@ -24,32 +24,45 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * Keeps caches within their limits in bytes, and prevents caches from filling a node (ADR 0052). Thread-safe.
+ * Keeps each cache within its size limit in bytes, and prevents the caches from filling a node's memory (ADR 0052).
+ * Thread-safe.
  *
- * <p>A background check measures the nodes and the caches, evicts entries if necessary, and grants a credit of bytes
- * that the caches of this manager may write. The next check starts when half of the credit is spent, or after five
- * seconds. Once the whole credit is spent, writers wait for a new credit, so a burst cannot outrun the measurements. A
- * write that is still in flight when a check starts also counts against the new credit.
+ * <p>A background check measures the nodes and the caches, and evicts entries if necessary. The check then grants a
+ * <em>credit</em>: the number of bytes that this manager's caches may write before the next measurement. The next check
+ * starts when half of the credit is spent, or after five seconds.
+ *
+ * <p>When the credit (the bytes that may be written between two memory checks) is used up, writers wait for the next
+ * check. A burst of writes therefore cannot fill a node unnoticed. A write that is still in flight when a check starts
+ * also counts against the new credit.
  */
 final class CacheMemory {
     /** The share of the fullest node's capacity at which caches shrink. */
     private static final double SHRINK_AT = 0.7;
 
-    /** The share of the fullest node's capacity at which puts are skipped. */
+    /** Puts are skipped once the fullest node has used this share of its capacity. */
     private static final double SKIP_AT = 0.8;
 
-    /** Caches that together use less than this share of a node's capacity are not worth shrinking. */
+    /**
+     * If all caches together use less than this share of a node's capacity, shrinking the caches would not help the
+     * node.
+     */
     private static final double NEGLIGIBLE = 0.02;
 
     private static final double SKIP_NEGLIGIBLE_AT = 0.95;
 
-    /** The share of the fullest node's capacity above which a put is skipped if it gets no credit in time. */
+    /**
+     * Decides what happens to a put that has timed out while waiting for a memory check. If the fullest node has used
+     * at least this share of its capacity, the put is skipped. Below this share, the put goes ahead.
+     */
     private static final double CAUTIOUS_AT = 0.5;
 
     /** The share of all cached bytes that one check evicts if a node is short of memory. */
     private static final double SHRINK_BY = 0.1;
 
-    /** The number of replicas and concurrent writers that are assumed to share the remaining room of a node. */
+    /**
+     * The factor by which a node's remaining memory is divided to get the bytes that this manager may write before the
+     * next check. The factor allows for replicas and for other writers that use the same memory.
+     */
     private static final int WRITERS = 8;
 
     private static final long LEAST_CREDIT = 128 << 10;
@@ -74,7 +87,7 @@ final class CacheMemory {
     private volatile boolean room = true;
     private volatile long nextListingNanos = System.nanoTime();
 
-    // The remaining fields, and the fields of the accounts, are guarded by this.
+    // The monitor of this object guards the fields below and the fields of all Account objects.
     private long credit = LEAST_CREDIT;
     private long spent;
     private long inFlight;
@@ -129,7 +142,10 @@ final class CacheMemory {
                             : completedFuture(Optional.empty()));
         }
 
-        /** Returns a future of whether an entry may be stored. The future never fails and completes by the deadline. */
+        /**
+         * Decides whether there is enough memory to store an entry. The returned future completes by the deadline at
+         * the latest, and never completes exceptionally.
+         */
         private CompletableFuture<Boolean> admit(long bytes, long deadlineNanos) {
             if (!room || bytes > maxBytes) {
                 return completedFuture(false);
@@ -162,7 +178,10 @@ final class CacheMemory {
             }
         }
 
-        /** A check is useless while all unmeasured writes are in flight, because the check could not see them. */
+        /**
+         * Starts a memory check if one is due. If all writes since the last check are still in flight, no check starts,
+         * because the check could not measure those writes yet.
+         */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
                 startCheck();
@@ -204,7 +223,10 @@ final class CacheMemory {
         }
     }
 
-    /** Starts a check later, unless another check starts first. The timer does not keep an unused manager alive. */
+    /**
+     * Schedules the next memory check. The scheduled check is dropped if another check starts first. The timer holds
+     * only a weak reference, so an unused cache manager can be garbage-collected.
+     */
     private static void checkLater(WeakReference<CacheMemory> reference, long startedChecks, long millis) {
         CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
@@ -230,7 +252,8 @@ final class CacheMemory {
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // While the nodes cannot be measured, the credit grows gradually. A full node still rejects writes.
+        // This default applies if the nodes cannot be measured. Each such check doubles the number of bytes that
+        // writers may write, up to a maximum. That is safe, because a full node still rejects writes.
         Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);
@@ -263,7 +286,8 @@ final class CacheMemory {
         List<Usage> nodes = measureNodes();
         boolean scarce = fill(nodes) >= SHRINK_AT;
         boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
-        // If the caches cannot be measured or trimmed, the measurement of the nodes must still stop the writers.
+        // Measuring or shrinking the caches may fail. Catch that failure, so that writers are still stopped if the
+        // measurement of the nodes shows too little memory.
         boolean shrink = scarce;
         Map<String, Long> limits = Map.of();
         try {
@@ -292,7 +316,10 @@ final class CacheMemory {
         return new Verdict(hasRoom, fill(nodes) >= CAUTIOUS_AT, granted, !limits.isEmpty());
     }
 
-    /** Returns the numbers of entries to keep in the caches that exceed the given size or their own limit. */
+    /**
+     * Returns, for each cache that must shrink, the number of entries to keep. A cache must shrink if it is larger than
+     * {@code largestSize} or larger than its own limit.
+     */
     private Map<String, Long> limitsOf(List<MapInfo> caches, long largestSize) {
         Map<String, Long> limits = new HashMap<>();
         for (MapInfo cache : caches) {
@@ -341,8 +368,10 @@ final class CacheMemory {
     }
 
     /**
-     * Measures all Spring caches of the cluster, including those that no application uses any longer. While a node runs
-     * an earlier release, estimates the caches of this manager from the average size of the written entries.
+     * Measures all Spring caches of the cluster, including caches that no application uses any longer.
+     *
+     * <p>Measuring the caches is impossible while any node runs an earlier release. This method then returns estimates
+     * for the caches of this manager only, based on the average size of the written entries.
      */
     private List<MapInfo> measureCaches() {
         if (System.nanoTime() - nextListingNanos >= 0) {
@@ -351,7 +380,8 @@ final class CacheMemory {
                         .filter(map -> map.name().startsWith(CacheEntries.MAP_PREFIX))
                         .toList();
             } catch (UnavailableException | UnsupportedOperationException e) {
-                // The attempt may have taken the whole timeout, and writers may be waiting for each check.
+                // Do not try to list the maps again for a while. A failed attempt may take the whole timeout, and would
+                // delay the writers that wait for each memory check.
                 nextListingNanos = System.nanoTime() + LISTING_PAUSE_NANOS;
             }
         }

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class CacheSettings {
     static final long UNBOUNDED = Long.MAX_VALUE;
 
-    /** The values of the settings. An instance is modified only before a {@code CacheSettings} object refers to it. */
+    /**
+     * Holds the values of the settings. An instance is modified only while it is being prepared, and never after a
+     * {@code CacheSettings} object has received it.
+     */
     private static final class Options implements Cloneable {
         Codec<Object> values = new SerializedValues();
 
@@ -103,9 +106,11 @@ public final class CacheSettings {
     }
 
     /**
-     * Returns settings under which an entry expires when no node has read or written the entry for the given time. The
-     * entry may stay up to a quarter of that time longer, so that most reads need no write. If the cache also has a
-     * time to live, reads do not keep an entry beyond the time to live.
+     * Returns settings under which an entry expires when no node has read or written the entry for the given time.
+     *
+     * <p>To save writes, the cache does not extend the expiry at every read. An idle entry may therefore stay up to 25
+     * % longer than the given time. If the cache also has a time to live, reads never keep an entry beyond the time to
+     * live.
      *
      * @param time the time to idle, at least one millisecond
      * @return the new settings
@@ -160,9 +165,10 @@ public final class CacheSettings {
     }
 
     /**
-     * Returns settings under which {@code put}, {@code evict} and {@code clear} never wait for the cluster. By default,
-     * these methods write in the background only for reactive callers. Reads through the same cache manager reflect a
-     * background write at once, and other nodes see the write a little later.
+     * Returns settings under which {@code put}, {@code evict} and {@code clear} always write in the background, without
+     * waiting for the cluster. By default, only reactive callers get this behavior.
+     *
+     * <p>Reads through the same cache manager see a background write at once. Other nodes see the write a little later.
      *
      * @return the new settings
      */
@@ -182,8 +188,11 @@ public final class CacheSettings {
 
     /**
      * Returns settings that spread all keys over the cluster, even keys that contain braces. By default, text in braces
-     * is a {@linkplain io.elastickv.api.KeySlot hash tag}, so keys such as <code>/users/{id}/7</code> share one slot. A
-     * cache with this setting does not find entries that were written without it. All nodes must use the same setting.
+     * is a {@linkplain io.elastickv.api.KeySlot hash tag}, and all keys with the same tag share one slot. An example of
+     * such a key is <code>/users/{id}/7</code>.
+     *
+     * <p>All nodes must agree on whether a cache uses hash tags. After the setting has changed, the cache does not find
+     * the entries that were written before.
      *
      * @return the new settings
      */
@@ -192,9 +201,11 @@ public final class CacheSettings {
     }
 
     /**
-     * Returns settings under which each node keeps the entries that it reads in local memory. A node sees its own
-     * writes at once, and the writes of other nodes after a short delay that the staleness limit bounds. All callers on
-     * a node receive the same cached object, and must not modify it.
+     * Returns settings under which each node keeps a local copy of the entries that the node reads. A node sees its own
+     * writes at once. The writes of other nodes become visible after a short delay, which is at most the staleness
+     * limit in the options.
+     *
+     * <p>All callers on a node receive the same object from the near cache. Callers must not modify that object.
      *
      * @param nearCache the limits of the near cache; the options for absent keys and for copying keys are ignored
      * @return the new settings

@@ -18,17 +18,23 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds the fields of a key that its {@code equals} method compares. The other fields must not be part of the stored
- * key, because an eviction with an equal object would then miss the entry.
+ * Finds out which fields of a cache key the key's {@code equals} method compares. Only those fields may go into the
+ * stored key. If another field were stored, two equal keys could be stored differently, and an eviction could miss the
+ * entry.
  *
- * <p>A field is left out if a copy of the key without that field still equals the key. Each copy also lacks the fields
- * that were left out before. The remaining fields therefore suffice to build an equal object, and two keys that are not
- * equal cannot have the same result.
+ * <p>The fields are found by experiment. This class copies the key, leaves one field of the copy unset, and calls
+ * {@code equals}. If the copy still equals the key, the field is dropped and stays unset in all further copies.
+ *
+ * <p>The fields that are never dropped are enough to build an object that equals the key. Two unequal keys therefore
+ * cannot end up with the same fields and values.
  */
 final class ComparedFields {
     private record Layout(ObjectInstantiator<?> instantiator, List<Field> fields) {}
 
-    /** Empty for a class that does not override {@code equals}, or that has a field that cannot be accessed. */
+    /**
+     * The fields of each key class. The optional is empty if the class does not override {@code equals}, or if one of
+     * the fields is inaccessible.
+     */
     private static final ClassValue<Optional<Layout>> LAYOUTS = new ClassValue<>() {
         @Override
         protected Optional<Layout> computeValue(Class<?> type) {
@@ -54,8 +60,9 @@ final class ComparedFields {
     }
 
     /**
-     * Returns the compared fields that are not null, zero or false, with their values. The result is empty if the key
-     * is compared by identity, or if its fields cannot be read.
+     * Returns the fields that the key's {@code equals} compares, together with the values of the fields. Fields whose
+     * value is null, zero or false are omitted. If the key is compared by identity or has unreadable fields, the result
+     * is an empty optional.
      */
     static Optional<Map<Field, Object>> of(Object key) {
         Layout layout = LAYOUTS.get(key.getClass()).orElse(null);
@@ -90,7 +97,8 @@ final class ComparedFields {
         try {
             return key.equals(copy);
         } catch (RuntimeException e) {
-            // The method has failed on the missing field, so the method uses that field.
+            // equals has thrown an exception because the field is unset in the copy. That shows that equals uses the
+            // field.
             return false;
         }
     }

@@ -106,8 +106,8 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     }
 
     /**
-     * Passes the name of each cache to a listener once, for example to register meters. The listener is called at once
-     * for the existing caches, and later on each thread that creates a cache.
+     * Reports the name of each cache to a listener once, for example to register meters. The listener is called at once
+     * for each existing cache. For a cache that is created later, the listener is called on the creating thread.
      *
      * @param listener receives the names of the caches
      */
@@ -122,8 +122,9 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     }
 
     /**
-     * Waits up to ten seconds for background writes, and stops the background work of this manager. The entries stay in
-     * the cluster. Call this method before the node is closed. Spring does so if the manager is a bean.
+     * Waits up to ten seconds for background writes, and then stops the background work of this manager. The entries
+     * stay in the cluster. Call this method before the node is closed. If the manager is a Spring bean, Spring makes
+     * the call.
      */
     @Override
     public void close() {

@@ -20,10 +20,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Extends the expiry of entries that are read, without a write for each read. Thread-safe.
  *
- * <p>An entry is stored for 10/8 of the time to idle. A node that reads the entry checks the remaining time at most
- * once per 1/8, and extends the expiry if less than 9/8 remains. An entry therefore outlives each read by the time to
- * idle, and is extended at most about eight times in that period. The shard reports the remaining time, so the clock of
- * the reading node does not matter.
+ * <p>The expiry is extended in steps of one eighth of the time to idle. For example, assume a time to idle of 8
+ * minutes:
+ *
+ * <ul>
+ *   <li>A write or an extension stores the entry for 10 minutes (10/8).
+ *   <li>A node that reads the entry checks the remaining time at most once per minute (1/8).
+ *   <li>If less than 9 minutes (9/8) remain, the node extends the expiry.
+ * </ul>
+ *
+ * <p>With these steps, an entry stays for at least the time to idle after each read. The entry is extended at most
+ * about eight times per time to idle. The shard reports the remaining time, so the clock of the reading node does not
+ * matter.
  */
 final class IdleExpiry {
     private static final int REMEMBERED_KEYS = 4096;
@@ -38,7 +46,10 @@ final class IdleExpiry {
     private final boolean hasTimeToLive;
     private final Semaphore inFlight = new Semaphore(CHECKS_IN_FLIGHT);
 
-    /** The recent checks, by the hash code of the key. A collision costs only an additional check. */
+    /**
+     * Remembers when the expiry of each key was last checked. The array is indexed by the key's hash code. A collision
+     * is harmless and only causes an additional check.
+     */
     private final AtomicReferenceArray<@Nullable Check> checks = new AtomicReferenceArray<>(REMEMBERED_KEYS);
 
     IdleExpiry(ElastickvNode node, DistributedMap<String, Bytes> map, Duration timeToIdle, boolean hasTimeToLive) {
@@ -54,7 +65,10 @@ final class IdleExpiry {
         return timeToIdle.plus(timeToIdle.dividedBy(4));
     }
 
-    /** Extends the expiry of an entry in the background if necessary. The next read repeats a failed attempt. */
+    /**
+     * Extends the expiry of an entry in the background if the expiry is getting close. If the extension fails, the next
+     * read of the entry tries again.
+     */
     void accessed(String key, Versioned<Bytes> entry) {
         int index = key.hashCode() & (REMEMBERED_KEYS - 1);
         Check last = checks.get(index);
@@ -82,7 +96,8 @@ final class IdleExpiry {
     private Optional<Batch> extension(Bytes at, Versioned<Bytes> entry, KeyInfo current) {
         Duration wanted = lifetime;
         if (hasTimeToLive) {
-            // An entry without a deadline was written with other settings, and keeps its expiry.
+            // The stored value normally contains the end of its time to live. If that deadline is missing, the entry
+            // was written with other cache settings, and the entry's expiry is left unchanged.
             long deadlineMillis = NullableCodec.deadlineOf(entry.value()).orElse(0);
             Duration left = Duration.ofMillis(deadlineMillis - System.currentTimeMillis());
             wanted = left.compareTo(lifetime) < 0 ? left : lifetime;

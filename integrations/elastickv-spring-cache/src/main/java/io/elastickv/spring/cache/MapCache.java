@@ -161,7 +161,10 @@ final class MapCache implements Cache {
         }
     }
 
-    /** Follows every write, even a failed one, because a failed write may have been applied. */
+    /**
+     * Removes a key from the near cache. This method is called after every write, even after a failed write, because a
+     * failed write may still have been applied.
+     */
     private void invalidateNear(String key) {
         if (near != null) {
             near.invalidate(key);
@@ -230,7 +233,10 @@ final class MapCache implements Cache {
         return (near != null ? near.readAsync(key) : entries.readAsync(entries.keyOf(key))).thenApply(this::counted);
     }
 
-    /** Returns the effect of the unfinished background writes on a key, or null if there are none. */
+    /**
+     * Returns the value that a key will have once the unfinished background writes are applied. Returns null if no such
+     * write affects the key.
+     */
     private @Nullable Found pending(Object key) {
         var pending = writes.isIdle() ? null : writes.pending(entries.keyOf(key));
         return pending == null ? null : entries.decode(pending.value(), 0);

@@ -19,8 +19,9 @@ final class MapTrimming {
     private MapTrimming() {}
 
     /**
-     * Makes a size-limited map check its size, which the map normally does only after writes through its own methods. A
-     * computation that leaves an absent key absent counts as such a write, but costs only a read.
+     * Makes a size-limited map check its size and evict surplus entries. The map normally checks its size only after a
+     * write through the map's own methods. This method therefore calls {@code compute} on an unused key and leaves the
+     * key absent. The map treats that call as a write, but the call costs only a read.
      */
     static void enforceMaxSize(DistributedMap<String, Bytes> map) {
         map.compute(UNUSED_KEY, (key, value) -> null);
@@ -56,7 +57,10 @@ final class MapTrimming {
         return node.map(name, Codecs.utf8(), Codecs.bytes()).withTimeout(timeout);
     }
 
-    /** Rounds a limit down, because a node tracks the ages of a map's entries separately for each distinct limit. */
+    /**
+     * Rounds a size limit down, so that few distinct limits occur. For each distinct limit on a map, the node keeps a
+     * separate record of the entries' ages.
+     */
     private static long rounded(long limit) {
         int droppedBits = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(limit) - SIGNIFICANT_BITS);
         return limit >> droppedBits << droppedBits;

@@ -17,18 +17,21 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries of one Spring cache through a near cache (ADR 0053). The near cache receives the application's own
  * keys, so that a hit converts neither the key nor the value. Thread-safe.
  *
- * <p>Every write must be followed by an invalidation, so that the writer does not have to wait for the watch. For
- * background writes, this class acts as the target and invalidates before the write counts as finished.
+ * <p>After every write, the key must be removed from the near cache. Otherwise the writer would read the old value
+ * until the change notification arrives. Background writes are therefore executed through this class, which removes the
+ * key before the write counts as finished.
  */
 final class NearReads implements BackgroundWrites.Target {
-    /** A key that has already been converted to the key of the map. */
+    /** Wraps a cache key that has already been converted to the text under which the map stores the entry. */
     private record MapKey(String text) {}
 
     /** A decoded entry. */
     private static final class Value {
         final Found found;
 
-        /** Whether the entry still has to be reported as used, for the time to idle. */
+        /**
+         * True until a read of this entry has been passed on to the cluster, which extends the entry's time to idle.
+         */
         volatile boolean unreported;
 
         Value(Found found, boolean unreported) {
@@ -53,7 +56,8 @@ final class NearReads implements BackgroundWrites.Target {
                 CacheEntries.MAP_PREFIX + name,
                 new KeyCodec(entries, settings.keyCodec()),
                 new ValueCodec(entries, settings.timeToIdle().isPresent()));
-        // Only a read from the cluster extends the time to idle, so an entry that is in use must be read often enough.
+        // Hits in the near cache do not extend an entry's time to idle; only reads from the cluster do. Limit the
+        // staleness to an eighth of the time to idle, so that an entry in use is read from the cluster often enough.
         Duration staleness = settings.timeToIdle()
                 .map(idle -> idle.dividedBy(8))
                 .filter(step -> step.compareTo(options.maxStaleness()) < 0)
@@ -82,7 +86,8 @@ final class NearReads implements BackgroundWrites.Target {
         Value value = cached.get();
         if (value.unreported) {
             value.unreported = false;
-            // This read extends the entry's expiry. If the read fails, the next load of the entry repeats it.
+            // Read the entry from the cluster only to extend its expiry. A failure can be ignored, because this read is
+            // repeated the next time that the near cache loads the entry.
             var unused = entries.readAsync(textOf(entries, key));
         }
         return value.found;

@@ -8,13 +8,19 @@ import java.util.Optional;
 
 /** Estimates how much of each node's capacity for data is in use. Not thread-safe. */
 final class NodeCapacities {
-    /** An off-heap node accepts this share of its limit as data, even if the application uses all other memory. */
+    /**
+     * The minimum capacity of a node with off-heap storage, as a share of the node's memory limit. The node accepts
+     * this much data even if the application uses all other memory.
+     */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
 
-    /** How often the last report of a silent node is reused. A node that is nearly full may answer late. */
+    /**
+     * How many times a node's last memory report is reused when the node does not answer. A silent node must not be
+     * ignored at once, because a nearly full node may answer late.
+     */
     private static final int REMEMBERED_MEASUREMENTS = 3;
 
-    /** The data that a node stores, and the amount of data at which the node would be full. */
+    /** The number of bytes that a node stores, and the number of bytes at which the node would be full. */
     record Usage(long storedBytes, long capacityBytes) {
         double fill() {
             return (double) storedBytes / capacityBytes;
@@ -49,7 +55,10 @@ final class NodeCapacities {
                 .toList();
     }
 
-    /** A process reuses the space of deleted entries, unless the process has shrunk in the meantime. */
+    /**
+     * Estimates how many bytes of deleted entries the node's process can reuse for new entries. If the process has
+     * shrunk since the last report, the memory that it returned to the system is subtracted.
+     */
     private static long reusableBytes(Report last, MemoryInfo now) {
         long deleted = last.info.storedBytes() - now.storedBytes();
         long returned = Math.max(0, last.info.usedBytes() - now.usedBytes());

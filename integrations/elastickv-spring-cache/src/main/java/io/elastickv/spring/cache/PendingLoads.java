@@ -82,7 +82,10 @@ final class PendingLoads {
         return markers.async().clear();
     }
 
-    /** Writes the marker of a load, and returns a condition that holds until the load is cancelled. */
+    /**
+     * Registers a load by writing a marker key. Returns a condition on the marker that holds until the load is
+     * cancelled.
+     */
     Condition begin(String key) {
         return unchanged(store.execute(beginning(markerOf(key))));
     }
@@ -92,7 +95,8 @@ final class PendingLoads {
     }
 
     /**
-     * Ends a load, and stores its value unless the load was cancelled or the entry has changed.
+     * Ends a load and tries to store the loaded value. If the load was cancelled or the entry has changed in the
+     * meantime, the value is not stored.
      *
      * @param version the version of the unreadable entry that the value replaces, or 0 if the entry was absent
      * @return whether the value was stored
@@ -114,7 +118,10 @@ final class PendingLoads {
                         : completedFuture(stored));
     }
 
-    /** Ends a load that stores no value. A marker that cannot be deleted is harmless and expires. */
+    /**
+     * Ends a load without storing a value, and deletes the marker key that registered the load. If the deletion fails,
+     * the marker does no harm and expires later.
+     */
     void abort(String key, Condition unchanged) {
         boolean interrupted = Thread.interrupted();
         try {

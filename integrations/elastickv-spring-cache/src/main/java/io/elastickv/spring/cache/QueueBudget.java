@@ -21,7 +21,10 @@ final class QueueBudget {
         usedBytes.addAndGet(bytes);
     }
 
-    /** Returns whether a value fits. Values may use half of the budget, so that the rest remains for removals. */
+    /**
+     * Returns whether a value of the given length may be queued. Queued values may use only half of the heap budget, so
+     * that the other half stays available for queued removals.
+     */
     boolean hasRoomForValue(int length) {
         return usedBytes.get() + length <= maxBytes / 2;
     }

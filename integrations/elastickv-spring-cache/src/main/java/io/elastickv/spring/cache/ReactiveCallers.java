@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Recognizes callers that must not be blocked. Spring calls the same {@code put}, {@code evict} and {@code clear}
- * methods for blocking and for reactive code, so only the calling thread and its stack show the difference.
+ * Recognizes reactive callers, which must not be blocked. Spring calls the same {@code put}, {@code evict} and
+ * {@code clear} methods for blocking code and for reactive code. This class therefore has to inspect the calling thread
+ * and its stack.
  */
 final class ReactiveCallers {
     /** The types of event loop threads. The types are named as text, because the libraries are optional. */
@@ -27,14 +28,22 @@ final class ReactiveCallers {
 
     private static final String SPRING_CACHING = "org.springframework.cache.interceptor.";
 
-    /** The number of frames in which Spring's caching code is expected. The number leaves room for cache decorators. */
+    /**
+     * How many stack frames are searched for Spring's caching code. The number is large enough to look past cache
+     * decorators.
+     */
     private static final int SEARCHED_FRAMES = 20;
 
     private ReactiveCallers() {}
 
     /**
-     * Returns whether the current thread is an event loop, or whether Spring is handling the result of a method that
-     * returns a future or a reactive type. Spring handles such a result on whichever thread produces the result.
+     * Returns whether the current caller is reactive and must not be blocked. There are two such cases:
+     *
+     * <ul>
+     *   <li>The current thread is an event loop.
+     *   <li>Spring is caching the result of a method that returns a future or a reactive type. Spring does that work on
+     *       whichever thread produces the result.
+     * </ul>
      */
     static boolean isCurrent() {
         return IS_EVENT_LOOP.get(Thread.currentThread().getClass())

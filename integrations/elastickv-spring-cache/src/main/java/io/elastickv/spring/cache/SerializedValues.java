@@ -19,8 +19,9 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Stores values with Java serialization. A record that does not implement {@link Serializable} is stored as its class
- * and its components, so that the usual result types of an application need no codec.
+ * Stores values with Java serialization. Records are supported even if they do not implement {@link Serializable}: the
+ * codec then stores the record's class and components. The usual result types of an application therefore need no
+ * custom codec.
  */
 final class SerializedValues implements Codec<Object> {
     // The class loader is looked up on the thread that creates the codec. Values may later be deserialized on the

@@ -18,23 +18,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the callers that miss the same key share one load. Thread-safe.
+ * Lets concurrent callers share one call of the loader when they all miss the same cache key. Thread-safe.
  *
- * <p>The first caller on a node loads the value, and the others wait. Blocking loads also take a cluster-wide lock. The
- * waiting only saves work, so no caller depends on another caller's fate:
+ * <p>On each node, the first caller loads the value while the other callers wait. A blocking load also takes a
+ * cluster-wide lock. Waiting only avoids duplicate work, so a caller never fails or hangs because of another caller's
+ * load:
  *
  * <ul>
  *   <li>If a load fails or is cancelled, a waiting caller runs its own loader.
- *   <li>If a loader asks for its own key, the nested loader runs at once.
- *   <li>If a wait takes too long, one waiting caller takes over. This ends cycles between threads or nodes.
- *   <li>A caller that has waited too long for loads that fail one after another stops waiting.
+ *   <li>If a loader reads the key that it is loading, the nested load runs at once instead of waiting for the outer
+ *       load.
+ *   <li>If a load takes too long, one waiting caller runs its own loader. This rule breaks deadlocks in which threads
+ *       or nodes wait for each other's loads.
+ *   <li>If several loads of the key fail in a row, a caller whose waiting time is used up runs its own loader.
  * </ul>
  */
 final class SharedLoads {
-    /** The longest wait of a thread that is itself running a loader, and may therefore be part of a cycle. */
+    /**
+     * The maximum time that a thread waits for another load while the thread is itself running a loader. Two such
+     * threads may be waiting for each other.
+     */
     private static final long NESTED_WAIT_MILLIS = 5_000;
 
-    /** The locks of the keys whose loaders the current thread is running, for all cache managers. */
+    /**
+     * Identifies the keys that the current thread is loading, across all cache managers. Each key is represented by the
+     * name of its lock.
+     */
     private static final ThreadLocal<Set<String>> RUNNING = ThreadLocal.withInitial(HashSet::new);
 
     private enum Outcome {
@@ -161,14 +170,18 @@ final class SharedLoads {
     }
 
     /**
-     * Returns whether a waiting caller may return the value of another load. The first load that a caller finds may
-     * have started before an eviction that precedes the call, so the caller must read the cache again.
+     * Returns whether a waiting caller may use the value from another caller's load. The first load that the caller
+     * waits for is never usable. That load started before the call, so the key may have been evicted in between and the
+     * value may be outdated. The caller must read the cache again instead.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;
     }
 
-    /** Returns whether a waiting caller now runs its own loader. Only one caller takes over from a slow load. */
+    /**
+     * Returns whether a waiting caller should stop waiting and run its own loader. If a load is too slow, only one of
+     * the waiting callers gets true.
+     */
     private boolean stopsWaiting(String key, Load other, Load mine, Outcome outcome, long deadlineNanos) {
         return outcome == Outcome.TIMED_OUT
                 ? loads.replace(key, other, mine)
@@ -188,7 +201,10 @@ final class SharedLoads {
         load.outcome.complete(value != null ? Outcome.LOADED : Outcome.FAILED);
     }
 
-    /** Tries to take the lock. Without the lock, or if its lease expires, the value may be loaded twice. */
+    /**
+     * Tries to take the cluster-wide lock for loading a key. The load also proceeds without the lock. If the lock is
+     * missing or its lease expires, the value may be loaded twice.
+     */
     private Optional<Grant> tryLock(String lock, Duration wait) throws InterruptedException {
         try {
             return entries.hasRoom() ? coordination.mutex(lock).tryAcquire(wait) : Optional.empty();

@@ -40,10 +40,16 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Callers that wait for loads, callers that must not wait, and entries that cannot be read. */
+/**
+ * Tests callers that wait for another caller's load, callers that must not be blocked, and entries that cannot be
+ * decoded.
+ */
 @Timeout(120)
 class CacheCallersIT {
-    /** With these settings, a test can pass only if no caller has to wait until its time is up. */
+    /**
+     * Settings with a very long wait for other callers' loads. A test with these settings fails if any caller has to
+     * wait for that timeout.
+     */
     private static final CacheSettings PATIENT = CacheSettings.defaults().withMaxLoadWait(Duration.ofHours(1));
 
     private static LocalCluster cluster;
@@ -277,7 +283,8 @@ class CacheCallersIT {
 
     @Test
     void onlyOrdinaryCallersWaitForTheCluster() {
-        // A call that waits for this closed node fails, so the calls that succeed cannot have waited.
+        // The node is closed, so any call that waited for the node would fail. A successful call therefore proves that
+        // the call did not wait.
         ElastickvNode closed = cluster.startClient("client");
         var manager = manager(closed, PATIENT);
         Cache cache = manager.getCache("prices");

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.Cache;
 
-/** Expiry after access, limits in bytes, and the protection of a node that holds about 11 MiB. */
+/**
+ * Tests expiry after access and size limits in bytes. Also tests that caches cannot fill a node with a capacity of
+ * about 11 MiB.
+ */
 @Timeout(180)
 class CacheLimitsIT {
     private static final CacheSettings DEFAULTS = CacheSettings.defaults();

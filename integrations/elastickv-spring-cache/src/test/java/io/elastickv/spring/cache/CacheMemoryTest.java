@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the credit of writers with a node of 100 MB that reports its memory, but whose shards are unavailable. */
+/**
+ * Tests how many bytes writers may write between two memory checks. The simulated node has 100 MB and reports its
+ * memory, but its shards are unavailable.
+ */
 class CacheMemoryTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Bytes VALUE = Bytes.copyOf(new byte[100_000]);
@@ -74,7 +77,8 @@ class CacheMemoryTest {
 
         await().atMost(PATIENCE)
                 .until(() -> started.get() >= 25 || writes.get(399).isDone());
-        // The credit is an eighth of the 20 MB that remain until puts are skipped.
+        // 20 MB remain before puts are skipped. Writers may write an eighth of that amount before the next memory
+        // check.
         assertThat(started.get()).isLessThanOrEqualTo(25);
     }
 }

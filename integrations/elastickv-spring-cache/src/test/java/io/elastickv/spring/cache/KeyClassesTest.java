@@ -35,7 +35,7 @@ class KeyClassesTest {
         }
     }
 
-    /** Like many JPA entities, equals another object only if both have the same ID. */
+    /** An entity that, like many JPA entities, equals another object only if both have the same ID. */
     private static final class Entity {
         final Long id;
         final String name;
@@ -56,7 +56,10 @@ class KeyClassesTest {
         }
     }
 
-    /** Either field suffices for {@code equals}, once the trimmed text has been computed. */
+    /**
+     * A key whose {@code equals} compares a lazily trimmed text. Once the trimmed text is computed, a copy with just
+     * one of the two fields still equals the key.
+     */
     private static final class Trimmed {
         final String text;
         transient String trimmed;

@@ -40,7 +40,7 @@ class SpringCacheIT {
 
     @BeforeAll
     static void start() {
-        // A member that is alone follows jumps of its clock at once, if they are below a minute.
+        // The test uses a single node, because a single node immediately accepts clock jumps of less than a minute.
         cluster = LocalCluster.builder()
                 .nodes(1)
                 .shards(2)
@@ -103,7 +103,8 @@ class SpringCacheIT {
             assertThat(b.later("tea", "1").join()).isNull();
             b.forget("tea");
             assertThat(a.later("tea", "2").join()).isEqualTo("2");
-            // The result of a future is stored in the background, and only the same node sees it at once.
+            // The cache stores the result of a future in the background. Only the node that wrote the result can read
+            // it at once.
             assertThat(a.plain("tea", "3")).isEqualTo("2");
             await().atMost(PATIENCE)
                     .until(() -> second.getBean(CacheManager.class)

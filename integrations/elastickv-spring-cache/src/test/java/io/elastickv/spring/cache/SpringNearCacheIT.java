@@ -63,7 +63,7 @@ class SpringNearCacheIT {
         }
     }
 
-    /** Waits until two reads return the same object, which only a hit in the near cache does. */
+    /** Waits until a read hits the near cache. A hit is recognized because two reads then return the same object. */
     private static void awaitHit(Cache cache, Object key) {
         await().atMost(PATIENCE)
                 .pollDelay(Duration.ZERO)

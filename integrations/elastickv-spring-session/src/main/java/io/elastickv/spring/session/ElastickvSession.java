@@ -17,8 +17,8 @@ import org.springframework.session.Session;
 import org.springframework.session.SessionIdGenerator;
 
 /**
- * One request's copy of a session in an {@link ElastickvSessionRepository}. The copy tracks the request's changes, so
- * that saving the session writes only those changes over the stored state.
+ * One request's copy of a session in an {@link ElastickvSessionRepository}. The copy tracks the changes that the
+ * request makes. Saving the session applies only those changes to the stored session.
  *
  * <p>After modifying an attribute's object, call {@link #setAttribute} again so that the change is saved. This class is
  * thread-safe.
@@ -42,7 +42,8 @@ public final class ElastickvSession implements Session {
      * @param storedId the ID under which the session is stored, or null for a new session
      * @param base the stored value
      * @param expiresAt the expiry time of the stored entry, if known
-     * @param renewal stores the access time of a session that has not been used for a while
+     * @param renewal a callback that saves the access time immediately; called if the session has not been used for a
+     *     while
      */
     ElastickvSession(
             String id,
@@ -120,8 +121,8 @@ public final class ElastickvSession implements Session {
 
     /**
      * Sets the time of the last access. Spring Session calls this method when a request starts to use the session. If
-     * the session has not been used for a while, this method stores the time at once, so that the session cannot expire
-     * before the request ends.
+     * the session has not been used for a while, this method saves the time to the store at once. Otherwise the session
+     * could expire before the request ends.
      *
      * @param time the time of the access
      */
@@ -162,7 +163,7 @@ public final class ElastickvSession implements Session {
         return isOnlyAccessed() && accessed.equals(base.accessed());
     }
 
-    /** Returns whether the request has changed nothing, except that it may have advanced the access time. */
+    /** Returns whether the session is unchanged apart from its access time. */
     synchronized boolean isOnlyAccessed() {
         return id.equals(storedId)
                 && changed.isEmpty()
@@ -183,7 +184,10 @@ public final class ElastickvSession implements Session {
         return base.withAccessed(accessed);
     }
 
-    /** Records that the access time has been stored. The argument is the stored value, if the value was read again. */
+    /**
+     * Records that the access time has been saved. If the session was read from the store again while saving, the
+     * argument is the stored session.
+     */
     synchronized void accessSaved(Optional<SessionState> value) {
         base = accessedState();
         value.ifPresent(stored -> latestAccessWithoutRewrite = stored.latestAccessWithoutRewrite());
@@ -200,8 +204,8 @@ public final class ElastickvSession implements Session {
     }
 
     /**
-     * Applies this request's changes, which are taken from {@code own}, to the currently stored state. The stored state
-     * may include changes from concurrent requests.
+     * Applies this request's changes to the session that is currently stored, and returns the result. {@code own} is
+     * the session as this request sees it. {@code stored} may already include changes from concurrent requests.
      */
     synchronized SessionState merge(SessionState own, SessionState stored) {
         Map<String, Bytes> attributes = new HashMap<>(stored.attributes());
@@ -219,11 +223,14 @@ public final class ElastickvSession implements Session {
     }
 
     /**
-     * Returns the state of a separate session, for a request whose ID change lost to a concurrent ID change.
+     * Returns the state for a new, separate session. This method is used if two concurrent requests both change the
+     * session's ID, and the other request (the winner) has saved first.
      *
-     * <p>Nothing is copied from the winner, because that would reveal a login to someone who knows only the old ID
-     * (session fixation). An attribute that only the winner has changed or removed is left out, because its old value
-     * could undo a logout.
+     * <p>The separate session gets no data from the request that changed the ID first. Copying that data would reveal a
+     * login to someone who knows only the old ID (session fixation).
+     *
+     * <p>If only the other request has changed or removed an attribute, the separate session omits the attribute.
+     * Keeping the attribute's old value could undo a logout.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

@@ -44,9 +44,9 @@ import org.springframework.util.ClassUtils;
  * <p>Saving a changed session is one transaction, which merges the request's changes into the stored session. A request
  * that only reads the session postpones the session's expiry, and does not conflict with other such requests.
  *
- * <p>As a Spring bean, the repository publishes a {@code SessionCreatedEvent}, {@code SessionDeletedEvent} or
- * {@code SessionExpiredEvent} once on every running instance of the application. The event contains the session with
- * its attributes.
+ * <p>If the repository is a Spring bean, it publishes a {@code SessionCreatedEvent}, {@code SessionDeletedEvent} or
+ * {@code SessionExpiredEvent} when a session starts or ends. Every running instance of the application receives each
+ * event once. The event contains the session with its attributes.
  *
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
  */
@@ -66,9 +66,10 @@ public final class ElastickvSessionRepository
     private volatile boolean running;
 
     /**
-     * Creates a repository that stores attributes with Java serialization, which the attributes of Spring Security
-     * require. Any client that can write to the store controls the data that the application deserializes, so consider
-     * setting {@code jdk.serialFilter}.
+     * Creates a repository that stores attributes with Java serialization, as Spring Security's attributes require.
+     *
+     * <p>Consider setting {@code jdk.serialFilter}. The application deserializes the stored attributes, and any client
+     * with write access to the store can control those bytes.
      *
      * @param node the running node
      * @param mapName the name of the map that stores the sessions; the index is stored in the map named {@code mapName
@@ -108,8 +109,9 @@ public final class ElastickvSessionRepository
     }
 
     /**
-     * Sets the maximum inactive time that applies unless {@link #setDefaultMaxInactiveInterval} is called. Frameworks
-     * use this method to apply their own setting without overriding the application's choice.
+     * Sets a fallback for the time that a session may be inactive. The fallback applies only if
+     * {@link #setDefaultMaxInactiveInterval} is never called. Frameworks use this method to apply their own setting
+     * without overriding the application's choice.
      *
      * @param interval the maximum inactive time, or a negative duration if sessions should never expire
      */
@@ -118,8 +120,9 @@ public final class ElastickvSessionRepository
     }
 
     /**
-     * Sets whether this instance publishes session events. The default is true. To detect the events, the instance
-     * receives every change to a stored session, so an application without listeners can save work by disabling them.
+     * Sets whether this instance publishes session events. The default is true. To detect the events, the instance has
+     * to receive every change to every stored session. An application without session listeners can save that work by
+     * disabling the events.
      *
      * @param enabled false to publish no events
      */
@@ -163,8 +166,8 @@ public final class ElastickvSessionRepository
      * Saves the changes that were made to a session. This method does nothing if the stored session has been deleted,
      * has expired, or has been given a new ID in the meantime. A concurrent request therefore never undoes a logout.
      *
-     * <p>If two concurrent requests both change the ID of a session, as in a double-clicked login, each request's copy
-     * is saved as a separate session under its new ID.
+     * <p>Two concurrent requests may both change the ID of the same session, for example after a double click on a
+     * login button. In that case, two separate sessions are saved, one under each new ID.
      *
      * <p>A node whose memory is full accepts only changes that make the session smaller, such as removing an attribute.
      *

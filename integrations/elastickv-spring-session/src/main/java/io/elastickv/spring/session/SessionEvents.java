@@ -20,8 +20,9 @@ import org.springframework.session.events.SessionDeletedEvent;
 import org.springframework.session.events.SessionExpiredEvent;
 
 /**
- * Watches the stored sessions and publishes their creation, deletion and expiry as Spring events. The watch reports
- * previous values, so the event for a session that has ended still contains the session's attributes.
+ * Watches the stored sessions, and publishes a Spring event when a session is created, is deleted or expires. The watch
+ * also reports the value before each change. The event for a deleted or expired session therefore still contains the
+ * session's attributes.
  */
 final class SessionEvents {
     private static final Log LOG = LogFactory.getLog(SessionEvents.class);
@@ -81,7 +82,10 @@ final class SessionEvents {
         return subscribed.getCount() == 0;
     }
 
-    /** Gives a subscription that is still in progress one more chance to complete before the first write. */
+    /**
+     * Waits briefly before the first write of a session if the subscription to session changes is still being set up.
+     * Later writes do not wait.
+     */
     void awaitBeforeWrite() {
         if (writesWait) {
             awaitSubscription();
@@ -103,7 +107,8 @@ final class SessionEvents {
         try {
             Watch.Registration started = storage.watch()
                     .skipUnreadable(e -> LOG.warn("No event was published for an entry that is not a session.", e))
-                    // The watch's own log message would contain the session ID, which is a secret.
+                    // Handle exceptions here instead of letting the watch log them. The watch's log message would
+                    // contain the session ID, which is a secret.
                     .continueOnError((change, e) -> LOG.error("Publishing a session event failed.", e))
                     .listen(this::onChange, this::onFailure);
             synchronized (this) {

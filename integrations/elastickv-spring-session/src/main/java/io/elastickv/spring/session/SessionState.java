@@ -12,8 +12,9 @@ import java.util.Optional;
  *
  * @param attributes the attribute values. Each value is encoded separately, so that a request can save its own changes
  *     without overwriting the attributes that concurrent requests have changed.
- * @param indexes the index values by which the session can be found. They are stored with the session, so that the
- *     session and its index entries can be deleted even if the attributes cannot be decoded.
+ * @param indexes the index values by which the session can be found, such as the principal name. The values are stored
+ *     with the session instead of being derived from the attributes. The session's index entries can therefore be
+ *     deleted even if the attributes cannot be decoded.
  */
 record SessionState(
         Instant created,
@@ -28,8 +29,11 @@ record SessionState(
     }
 
     /**
-     * Returns the latest access time that can be recorded by postponing the expiry of this stored value. A later access
-     * must rewrite the value, because instances of the previous release read the access time only from the value.
+     * Returns the latest access time for which this stored session does not have to be rewritten. Up to that time, an
+     * access only postpones the entry's expiry.
+     *
+     * <p>A later access must also update the access time in the stored value. Application instances of the previous
+     * release read the access time only from that value.
      */
     Instant latestAccessWithoutRewrite() {
         if (maxInactive.isNegative()) {
@@ -39,11 +43,15 @@ record SessionState(
         return accessed.plus(tenth.compareTo(MAX_ACCESS_LAG) < 0 ? tenth : MAX_ACCESS_LAG);
     }
 
-    /** Returns this stored value with the last access time that the expiry of its entry implies. */
+    /**
+     * Returns a copy of this session whose last access time is derived from the expiry of the stored entry. The derived
+     * time is the expiry time minus the session timeout.
+     */
     SessionState withAccessImpliedBy(Optional<Instant> expiresAt) {
         Instant implied = expiresAt.map(end -> end.minus(maxInactive)).orElse(accessed);
         Instant latest = latestAccessWithoutRewrite();
-        // The limit matters if a request postponed the expiry while another request shortened the timeout.
+        // Limit the derived time to "latest". If one request postponed the expiry while another request shortened the
+        // timeout, the derived time would otherwise be too late.
         return implied.isAfter(accessed) ? withAccessed(implied.isAfter(latest) ? latest : implied) : this;
     }
 

@@ -29,12 +29,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes stored sessions. Three maps hold the sessions, their index entries, and short-lived records of ID
- * changes. All keys use the session ID as their hash tag, so a transaction spans several shards only if the ID changes.
+ * Reads and writes stored sessions. The data is kept in three maps: the sessions, the index entries, and short-lived
+ * records of ID changes.
  *
- * <p>A session's entry expires when the session times out, so the expiry time also tells the time of the last access. A
- * request that only reads a session therefore just postpones the expiry, which cannot conflict with another request.
- * This class is thread-safe.
+ * <p>All keys of a session use the session ID as their hash tag, and are therefore in one slot. A transaction spans
+ * several shards only if the session's ID changes.
+ *
+ * <p>A session's entry in the store expires when the session times out. The time of the last access can therefore be
+ * derived from the expiry time. A request that only reads a session just postpones the expiry, which cannot conflict
+ * with another request. This class is thread-safe.
  */
 final class SessionStorage {
     /** Computes the index values of a session. */
@@ -45,7 +48,10 @@ final class SessionStorage {
     private static final SessionCodec STATES = new SessionCodec();
     private static final int OVERWRITE_ATTEMPTS = 16;
 
-    /** The record of an ID change must outlast concurrent requests and the delivery of the change to watches. */
+    /**
+     * How long the record of a changed session ID is kept. The record must still exist when concurrent requests finish,
+     * and when the change reaches the watches that publish session events.
+     */
     private static final Duration ID_CHANGE_RETENTION = Duration.ofMinutes(10);
 
     private static final int MAX_FOLLOWED_ID_CHANGES = 8;
@@ -82,7 +88,7 @@ final class SessionStorage {
         return sessions.watch().withPreviousValues();
     }
 
-    /** Returns whether a session recently gave up this ID for a new one. */
+    /** Returns whether this ID belonged to a session that has recently changed to a new ID. */
     boolean isFormerId(String id) {
         return idChanges.containsKey(successorKey(id));
     }
@@ -104,16 +110,17 @@ final class SessionStorage {
         Instant accessed = own.accessed();
         Optional<SessionState> value;
         try {
-            // The declared key makes concurrent requests share a commit. This matters for sessions that never expire,
-            // because every access rewrites such a session.
+            // Declare the key, so that concurrent requests for this session are committed together. That matters most
+            // for sessions that never expire, because every access rewrites such a session.
             value = store.transact(List.of(sessions.storeKey(key(id))), tx -> rewriteAccess(tx, id, accessed));
         } catch (OverloadedException e) {
-            // A full node refuses the rewrite, which is no reason to fail a request that only reads. The access remains
-            // unsaved, so that the next save tries again.
+            // The node is full and has refused to rewrite the session. Do not fail the request for that, because the
+            // request only reads. The access time stays marked as unsaved, so the next save tries again.
             postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
             return;
         }
-        // A concurrent request may have rewritten the value with a slightly earlier time.
+        // A concurrent request may have stored an access time that is slightly earlier than this request's time. If so,
+        // postpone the expiry to match this request's time.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
                 .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
         session.accessSaved(value);
@@ -146,7 +153,10 @@ final class SessionStorage {
         }
     }
 
-    /** Writes the access time into the value unless the value is recent enough, and returns the resulting value. */
+    /**
+     * Updates the access time in the stored session, and returns the resulting session. If the stored access time is
+     * already recent enough, nothing is written.
+     */
     private Optional<SessionState> rewriteAccess(Transaction tx, String id, Instant accessed) {
         return tx.get(sessions, key(id)).map(stored -> {
             if (!accessed.isAfter(stored.latestAccessWithoutRewrite())) {
@@ -185,7 +195,10 @@ final class SessionStorage {
         return true;
     }
 
-    /** Returns the session that had the given ID, or null unless that session got a new ID and has not ended since. */
+    /**
+     * Returns the session that used to have the given ID and now has a new ID. Returns null if the ID was never
+     * replaced, or if the session has ended since then.
+     */
     private @Nullable SessionState findSuccessor(Transaction tx, String formerId) {
         String id = formerId;
         for (int step = 0; step < MAX_FOLLOWED_ID_CHANGES; step++) {
@@ -208,9 +221,9 @@ final class SessionStorage {
     }
 
     /**
-     * Tries to change a session without a transaction, after the transaction was rejected because a node's memory is
-     * full. Such a node still accepts a compare-and-set that makes a value smaller, such as the removal of an
-     * attribute. Returns false if the change could not be saved.
+     * Tries to change a session with a compare-and-set instead of a transaction. This method is the fallback when a
+     * node with full memory has rejected the transaction. A full node still accepts a compare-and-set that makes a
+     * value smaller, such as the removal of an attribute. Returns false if the change could not be saved.
      */
     private boolean overwrite(String id, UnaryOperator<SessionState> change) {
         Bytes at = sessions.storeKey(key(id));
@@ -247,8 +260,8 @@ final class SessionStorage {
     }
 
     /**
-     * Deletes a session and its index entries in the transaction, and returns the deleted state. A later write in the
-     * same transaction may store them again.
+     * Deletes a session and the session's index entries in the transaction, and returns the deleted session. The caller
+     * may store the session again later in the same transaction.
      */
     private Optional<SessionState> take(Transaction tx, String id) {
         Optional<SessionState> found =
@@ -285,8 +298,9 @@ final class SessionStorage {
     }
 
     /**
-     * Returns the key prefix of the index entries for a name and a value. Both parts are URL-encoded, so that one
-     * prefix is never the start of another prefix and never contains a hash tag.
+     * Returns the key prefix of the index entries for an index name and an index value. The name and the value are
+     * URL-encoded. The encoding ensures that no prefix is the beginning of another prefix, and that no prefix contains
+     * a hash tag.
      */
     private static String prefix(String name, String value) {
         return URLEncoder.encode(name, UTF_8) + ":" + URLEncoder.encode(value, UTF_8) + ":";

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 
-/** The HTTP sessions that the second release stored, and their index by principal. */
+/**
+ * Tests reading the HTTP sessions that the second release of Elastickv stored, including their index by principal name.
+ */
 final class ReleasedSessionsIT extends ReleasedDataContract {
     private static final Duration CENTURY = Duration.ofDays(36_500);
     private static final String PRINCIPAL = "user {1}";

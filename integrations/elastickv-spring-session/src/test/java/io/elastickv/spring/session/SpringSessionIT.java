@@ -36,7 +36,7 @@ class SpringSessionIT {
 
     @BeforeAll
     static void start() {
-        // A member that is alone follows jumps of its clock at once, if they are below a minute.
+        // The test uses a single node, because a single node immediately accepts clock jumps of less than a minute.
         cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
         nodes = List.of(cluster.node(0), cluster.startClient("client"));
         nodes.get(1).awaitReady(Duration.ofSeconds(20));

@@ -24,7 +24,8 @@ class SpringSessionOnFullNodeIT {
             var concurrent = sessions.findById(session.getId());
             Ballast.fill(cluster);
 
-            // The first access only postpones the expiry, and the second access would rewrite the session.
+            // The first access only postpones the expiry, which works on a full node. The second access would normally
+            // rewrite the stored session.
             for (int seconds : new int[] {5, 120}) {
                 var reader = sessions.findById(session.getId());
                 reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));

@@ -22,8 +22,9 @@ public final class Assets {
     }
 
     /**
-     * Returns the text of a resource in the package of {@code owner}. Line endings are normalized in the same way as in
-     * a browser, so that the hashes in a Content-Security-Policy also match in a build from a Windows checkout.
+     * Returns the text of a resource in the package of {@code owner}, with line endings normalized as a browser does.
+     * The hashes in a Content-Security-Policy are computed from this text. Without the normalization, the hashes would
+     * not match in a build from a Windows checkout.
      */
     public static String read(Class<?> owner, String name) {
         try (InputStream in = owner.getResourceAsStream(name)) {

@@ -17,7 +17,7 @@ import java.util.List;
  */
 public final class TrafficHistory {
 
-    /** The number of bands of adjacent slots into which a sample is summarized. */
+    /** The number of bands in a sample. Each band summarizes the traffic of a range of adjacent slots. */
     private static final int BANDS = 128;
 
     private static final int SLOTS_PER_BAND = KeySlot.COUNT / BANDS;
@@ -91,8 +91,8 @@ public final class TrafficHistory {
     }
 
     /**
-     * Writes an array of the samples that end after the given time. A sample has the member {@code shards} only if the
-     * boundaries differ from the boundaries of the preceding element.
+     * Writes a JSON array of the samples that end after the given time. A sample includes the shard boundaries, in the
+     * member {@code shards}, only if they differ from those of the preceding sample.
      */
     public synchronized void write(Json json, long afterMillis) {
         json.array();

@@ -50,9 +50,11 @@ public class Warehouse {
             if (remaining < 0) {
                 return false;
             }
-            // A real shop would call its payment provider here, which a transaction that may be repeated must not do.
+            // A real shop would call its payment provider here. That is why this code uses a lock: a transaction may
+            // run several times, and could charge the customer twice.
             return node.store().transact(transaction -> {
-                // The fence rejects the write if this instance has lost the lock, for example during a long pause.
+                // The fencing token makes the store reject the write if this instance has lost the lock, for example
+                // during a long pause.
                 transaction.require(lock.fence());
                 transaction.put(stock, productId, remaining);
                 return true;

@@ -37,7 +37,9 @@ class JGroupsRaftIT {
 
     private final Customer customer = new Customer();
 
-    /** Has no session, so its requests do not depend on the store. */
+    /**
+     * An HTTP client without a session. Its requests need no session lookup and therefore do not depend on the store.
+     */
     private final Customer operator = new Customer();
 
     @Value("${local.server.port}")

@@ -114,7 +114,8 @@ class KilledInstanceIT {
         }
         await().atMost(Customer.PATIENCE).until(() -> onVictim.stream().allMatch(Future::isDone));
 
-        // Each customer of the killed instance may have bought one item without receiving the response.
+        // Each customer of the killed instance may have completed one purchase whose response was lost, so allow for
+        // one uncounted item per customer.
         int confirmed = survivorsOrders.get() + victimsOrders.get();
         long sold = STOCK - Long.parseLong(operator.call(webPorts.get(0), "GET /stock/tea"));
         assertThat(sold).isBetween((long) confirmed, (long) confirmed + CUSTOMERS_PER_GROUP);

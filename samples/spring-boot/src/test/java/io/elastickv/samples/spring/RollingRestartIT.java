@@ -50,8 +50,8 @@ class RollingRestartIT {
     private final List<String> failures = new CopyOnWriteArrayList<>();
 
     /**
-     * The instances that receive requests. As in a load balancer, the {@code routing} lock lets in-flight requests
-     * finish before an instance is removed.
+     * The instances that currently receive requests, as in a load balancer. Removing an instance takes the
+     * {@code routing} lock, and thereby waits for the requests that are in flight.
      */
     private final List<Integer> routed = new CopyOnWriteArrayList<>();
 
