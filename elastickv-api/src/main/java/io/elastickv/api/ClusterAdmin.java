@@ -37,8 +37,8 @@ public interface ClusterAdmin {
      * @param shardId the ID of the shard
      * @param node the name of the node that should store the new replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the replica cannot be added, for one of three reasons. The shard does not
-     *     exist. The node is not a cluster member that stores data. The node already has a replica of the shard.
+     * @throws InvalidRequestException in any of these cases: (1) the shard does not exist; (2) the node is not a
+     *     cluster member that stores data; (3) the node already has a replica of the shard.
      * @throws UnavailableException if the change did not complete in time; the message states what is missing
      */
     void addReplica(int shardId, String node, Duration timeout);
@@ -89,9 +89,9 @@ public interface ClusterAdmin {
      *
      * @param node the name of the node to drain
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the node cannot be drained, for one of three reasons. The node is not a
-     *     cluster member that stores data. Too few other nodes exist to take over the node's replicas. The automation
-     *     level is {@link Automation#OFF}.
+     * @throws InvalidRequestException in any of these cases: (1) the node is not a cluster member that stores data; (2)
+     *     too few other nodes exist to take over the node's replicas; (3) the automation level is
+     *     {@link Automation#OFF}.
      * @throws UnavailableException if the node was not drained in time; the message states what remains on the node
      */
     void drainNode(String node, Duration timeout);
@@ -143,9 +143,9 @@ public interface ClusterAdmin {
      * @param from the name of the node that has the replica
      * @param to the name of the node that should receive the replica
      * @param timeout the maximum time to wait
-     * @throws InvalidRequestException if the replica cannot be moved, for one of four reasons. The shard does not
-     *     exist. The node {@code from} has no replica of the shard. The node {@code to} already has a replica of the
-     *     shard. The node {@code to} is not a cluster member that stores data.
+     * @throws InvalidRequestException in any of these cases: (1) the shard does not exist; (2) the node {@code from}
+     *     has no replica of the shard; (3) the node {@code to} already has a replica of the shard; (4) the node
+     *     {@code to} is not a cluster member that stores data.
      * @throws UnavailableException if the move did not complete in time; the message states what is missing
      */
     void moveReplica(int shardId, String from, String to, Duration timeout);
@@ -174,9 +174,10 @@ public interface ClusterAdmin {
      *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException if {@code lostNodes} is wrong in one of three ways. First, the set names a node
-     *     that is not a cluster member. Second, the set names all members. Third, the set names a node that is
-     *     evidently not lost: the node still has its data, and is connected to the local node or to a surviving member.
+     * @throws InvalidRequestException in any of these cases: (1) {@code lostNodes} names a node that is not a cluster
+     *     member; (2) {@code lostNodes} names all members; (3) a named node is evidently not lost. A node is evidently
+     *     not lost if it still has its data and is connected to the local node or to a member outside
+     *     {@code lostNodes}.
      * @throws UnavailableException if the timeout expired first. Every member that is not in {@code lostNodes} must
      *     finish starting and answer within the timeout. The shards must also elect their leaders within the timeout.
      */

@@ -321,9 +321,9 @@ public interface KeyValueStore {
      * Runs a transaction whose keys are declared in advance. The declared keys are fetched together before the body
      * runs.
      *
-     * <p>Declaring the keys keeps transactions fast under contention. If several transactions on this node declare the
-     * same key, they run in their order of arrival and are committed together. Keep the body short, because the later
-     * transactions have to wait.
+     * <p>Declaring the keys keeps transactions fast under contention. Transactions on this node that declare the same
+     * key run in the order of arrival and are committed together. Keep the body short, because the later transactions
+     * have to wait.
      *
      * <p>The body may also use keys that were not declared. If all keys are in one slot, the {@link Limits} of a batch
      * apply instead of the limits of a transaction. In all other respects, this method behaves like

@@ -3,8 +3,8 @@ package io.elastickv.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a request has been sent but its outcome is unknown. There are three causes: the timeout expired, the
- * connection was lost, or the shard lost its leader.
+ * Thrown when the outcome of a request is unknown. The request was sent, and then the timeout expired, the connection
+ * was lost, or the shard's leader was lost.
  *
  * <p>The operation may have taken effect, may take effect shortly, or may never take effect. The operation never takes
  * effect more than once. To find out the outcome, read the affected keys.

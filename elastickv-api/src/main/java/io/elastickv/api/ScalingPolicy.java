@@ -21,10 +21,9 @@ import java.util.Objects;
  *       target. Without this margin, the cluster might need a new node right after removing a node.
  *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
  *       duration {@code addAfter}.
- *   <li>The cluster postpones scaling decisions that are based on load while any node is joining, being drained or
- *       unreachable. The cluster also postpones these decisions during the {@code cooldown} that follows a change in
- *       the set of nodes. A request to keep the minimum number of nodes does not wait for a drain. If a running drain
- *       would leave fewer than {@code minNodes} nodes, the cluster requests a new node before the drain ends.
+ *   <li>The cluster makes no scaling decisions based on load while any node is joining, being drained or unreachable.
+ *       The same pause applies during the {@code cooldown} after the set of nodes has changed. If a running drain would
+ *       leave fewer than {@code minNodes} nodes, the cluster still requests a new node without waiting for the drain.
  * </ul>
  *
  * @param operationsPerNode the number of operations per second that one node can handle, measured with the

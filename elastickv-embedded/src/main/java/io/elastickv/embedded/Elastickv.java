@@ -746,9 +746,9 @@ public final class Elastickv {
      *
      * @return the running node, which the caller must close
      * @throws IllegalArgumentException if a setting is invalid or two settings conflict; the message names the settings
-     * @throws IllegalStateException if the node cannot start, for one of four reasons. The port is in use. The data
-     *     directory cannot be used. The stored data cannot be read. {@link StorageEngine#OFF_HEAP} was chosen, but the
-     *     JVM lacks the required flags. The message explains how to fix the problem.
+     * @throws IllegalStateException in any of these cases: (1) the port is in use; (2) the data directory cannot be
+     *     used; (3) the stored data cannot be read; (4) {@link StorageEngine#OFF_HEAP} was chosen, but the JVM lacks
+     *     the required flags. The message explains how to fix the problem.
      */
     public ElastickvNode start() {
         return replication == null ? EmbeddedNode.start(check()) : replication.start(check());

@@ -252,7 +252,7 @@ public final class HotSpotDemo implements Callable<Integer> {
         node.admin().setAutomation(Automation.OFF, TIMEOUT);
         storm.fill();
         out.println("storm: " + name);
-        recorder.mark("storm: " + name + ", nothing may be done about it");
+        recorder.mark("storm: " + name + ", automation off");
         storm.outstanding(outstanding);
         watch(recorder, storm, Duration.ofSeconds(4), false); // Warm up.
         measured(recorder, name, "before", storm);

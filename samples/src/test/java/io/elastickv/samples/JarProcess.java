@@ -28,7 +28,7 @@ final class JarProcess implements AutoCloseable {
         this.err = err;
     }
 
-    /** Starts the demo, with its temporary files and its output in {@code directory}. */
+    /** Starts the demo. The demo's temporary files and output go to {@code directory}. */
     static JarProcess demo(Path directory, String... arguments) throws IOException {
         return demoOn(Path.of(System.getProperty("java.home")), List.of(), directory, arguments);
     }

@@ -236,7 +236,7 @@ final class ClientCommands {
             return ExitCode.OK;
         }
 
-        /** Passes the matching keys to {@code visitor}, and returns whether the limit has excluded any. */
+        /** Passes the matching keys to {@code visitor}. Returns true if more keys match than the limit allows. */
         private boolean scan(Consumer<Bytes> visitor) {
             byte[] start = Bytes.utf8(prefix).toByteArray();
             long printed = 0;

@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the client's node and its output streams. The node joins the cluster when it is first needed. Not thread-safe.
+ * Holds the node through which the command-line client reaches the cluster, and the client's output streams. The node
+ * joins the cluster on first use. Not thread-safe.
  */
 final class ClientSession implements AutoCloseable {
 

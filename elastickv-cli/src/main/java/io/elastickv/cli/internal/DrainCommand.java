@@ -57,7 +57,7 @@ final class DrainCommand implements Callable<Integer> {
                     timer.scheduleWithFixedDelay(() -> report(cluster, progress), 500, 500, TimeUnit.MILLISECONDS);
             admin.drainNode(node, waiting.atMost());
         } finally {
-            // Wait for the timer, so that no progress line follows the result.
+            // Wait for the progress timer to stop, so that no progress line is printed after the result.
             timer.shutdown();
             timer.awaitTermination(1, TimeUnit.MINUTES);
         }

@@ -19,7 +19,7 @@ public final class ExitCode {
 
     private ExitCode() {}
 
-    /** Returns the words with which the tool's error messages for an exit code begin. */
+    /** Returns the prefix of the tool's error messages for the given exit code. */
     static String label(int code) {
         return switch (code) {
             case NOT_FOUND -> "not found";

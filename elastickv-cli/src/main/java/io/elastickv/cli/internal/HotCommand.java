@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 final class HotCommand implements Callable<Integer> {
 
     /**
-     * Rates below this value are printed as 0. The reported average of an idle key or shard keeps decaying, but never
-     * reaches exactly zero.
+     * A shard with a lower rate than this value counts as idle, because the rate would be printed as 0. The reported
+     * average of an idle shard keeps decaying, but never reaches exactly zero.
      */
     private static final double IDLE_OPS_PER_SECOND = 0.05;
 

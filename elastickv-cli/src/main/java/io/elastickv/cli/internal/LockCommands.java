@@ -79,7 +79,7 @@ final class LockCommands {
                 return session.output()
                         .error(
                                 ExitCode.NOT_FOUND,
-                                "lock " + name + " has no holder; the command locks lists the locks in use");
+                                "lock " + name + " has no holder; run 'locks' to list the locks in use");
             }
             session.output()
                     .result(

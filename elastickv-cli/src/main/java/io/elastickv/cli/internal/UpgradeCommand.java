@@ -15,9 +15,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "upgrade",
         mixinStandardHelpOptions = true,
-        description = "Prints the versions of the cluster and its nodes. hold prevents the activation of a "
-                + "newer cluster version, so that updated nodes can still be rolled back. resume allows the"
-                + " activation again.")
+        description = "Prints the versions of the cluster and its nodes. The action 'hold' keeps the cluster from"
+                + " switching to a newer cluster version, so that updated nodes can still be rolled back. The action"
+                + " 'resume' allows the switch again.")
 final class UpgradeCommand implements Callable<Integer> {
     enum Action {
         STATUS,

@@ -59,8 +59,8 @@ interface JacksonAdapter {
     boolean isTree(@Nullable Object value);
 
     /**
-     * Returns a message for a failure that is safe to show. Jackson's own message is used only if it describes a type
-     * or a limit, because other messages may contain the application's data.
+     * Returns Jackson's message for a failure if the message only describes a type or a limit. For all other failures,
+     * returns null, because those messages may contain the application's data.
      */
     @Nullable
     String safeMessage(Throwable failure);

@@ -22,8 +22,8 @@ final class JsonCodec<T> implements Codec<T> {
     private final HashTagWarning warning;
 
     /**
-     * The reader and writer for the codec's type, or null until first use. They are created late because creating them
-     * throws an exception if the mapper rejects the type.
+     * The reader and writer for the codec's type, or null until first use. Creating the reader and writer is delayed,
+     * because the mapper may already reject the type at that step.
      */
     private volatile JacksonAdapter.@Nullable Binding binding;
 

@@ -152,10 +152,9 @@ final class EntryStore<K, V> {
     /**
      * Removes an entry if it exists, and cancels the key's cache loads that are in progress.
      *
-     * <p>Cache listeners get their events from a watch on the cache's map. They must be notified when an entry is
-     * removed, but not when the cache is cleared. The watch reports both cases as a plain deletion. To tell the cases
-     * apart, a removal first writes a special last value (a tombstone) that contains {@code reason}. Only watches see
-     * the tombstone.
+     * <p>Cache listeners must be notified when an entry is removed, but not when the cache is cleared. The events come
+     * from a watch on the cache's map, which reports both cases as a plain deletion. To tell the cases apart, a removal
+     * first writes a special last value (a tombstone) that contains {@code reason}. Only watches see the tombstone.
      */
     void remove(Transaction transaction, Bytes key, boolean exists, EventType reason) {
         transaction.delete(loads.markerOf(key));

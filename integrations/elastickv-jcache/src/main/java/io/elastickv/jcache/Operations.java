@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * operation that may call application code therefore has two steps. First, the operation runs outside any transaction.
  * Second, a transaction stores the result, provided that the entry has not changed in between.
  *
- * <p>If another node changes the entry between those two steps, an entry processor runs again, this time inside the
- * transaction. After repeated conflicts, the store then locks the key.
+ * <p>An entry processor first runs outside the transaction. If another node changes the entry before the result is
+ * stored, the processor runs again, this time inside the transaction. After repeated conflicts, the store then locks
+ * the key.
  */
 final class Operations<K, V> {
     enum Mode {

@@ -31,8 +31,8 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        // The starter binds the Elastickv properties even though the test cluster replaces the node. Binding could
-        // fail, because the production values may be placeholders that a test cannot resolve.
+        // Override the name and the ports. The starter still binds these properties, although the test cluster replaces
+        // the node. The production values may be placeholders that a test cannot resolve.
         Map<String, Object> properties =
                 Map.of("elastickv.name", names.get(0), "elastickv.port", 0, "elastickv.bind-port", 0);
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(CLUSTER_BEAN, properties));
