@@ -63,7 +63,9 @@ final class AsyncRange<K, V> implements AsyncKeyRange<K, V> {
         });
     }
 
-    /** Skips chunks that consist only of expired keys, so that only the last page can be empty. */
+    /**
+     * Reads the next page. A chunk that contains only expired keys is skipped, so that only the last page can be empty.
+     */
     private CompletableFuture<KeyRange.Page<K, V>> nextPage(RangeSource.Reader reader, int limit) {
         return reader.next(store, limit).thenCompose(chunk -> {
             byte[] resumeKey = chunk.resumeKey();

@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * Runs callbacks on an executor in batches. An event loop that completes hundreds of operations in one iteration
  * therefore wakes the executor only once.
  *
- * <p>While a batch is busy with slow callbacks, new callbacks run on another thread of the executor. A callback may
- * also wait for a later callback of its own batch, so {@link #help} hands the rest of a stalled batch to another
- * thread. This class is thread-safe.
+ * <p>A slow callback does not hold up new callbacks, because new callbacks run on another thread of the executor.
+ * However, a callback might block while it waits for a later callback of the same batch. {@link #help} therefore hands
+ * the rest of a stalled batch to another thread. This class is thread-safe.
  */
 public final class CallbackBatcher implements Runnable {
 
@@ -28,7 +28,10 @@ public final class CallbackBatcher implements Runnable {
 
     private static final int MAX_RELIEVING_THREADS = 64;
 
-    /** The callbacks that the current thread is working through, if its batcher relieves blocked threads. */
+    /**
+     * The batch of callbacks that the current thread is running. Set only by a batcher that hands the rest of a batch
+     * to another thread when a callback is about to block.
+     */
     private static final ThreadLocal<@Nullable Batch> CURRENT = new ThreadLocal<>();
 
     private final Executor executor;
@@ -86,8 +89,9 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * Announces that the current thread is about to block. If the thread is running a callback of a batcher
-     * {@linkplain #forBlockingCallbacks for blocking callbacks}, another thread takes over the rest of the batch.
+     * Announces that the current thread is about to block. If the thread is running a batch of callbacks, another
+     * thread takes over the rest of that batch. This method affects only the batchers created by
+     * {@link #forBlockingCallbacks}.
      */
     public static void beforeBlocking() {
         Batch batch = CURRENT.get();
@@ -96,7 +100,10 @@ public final class CallbackBatcher implements Runnable {
         }
     }
 
-    /** Creates a batcher. The executor must reject a task only if the executor cannot obtain a thread. */
+    /**
+     * Creates a batcher that runs callbacks on the executor. The only permitted reason for the executor to reject a
+     * task is that no thread is available.
+     */
     public CallbackBatcher(Executor executor) {
         this(executor, false);
     }
@@ -120,8 +127,11 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * Makes the callbacks that the current thread adds from now on wait until the next {@link #flush}. Event loops use
-     * this mode so that the woken application threads do not take the CPU before the loop has finished its iteration.
+     * Switches the current thread to batching: from now on, the callbacks that this thread adds wait until the next
+     * {@link #flush}.
+     *
+     * <p>Event loops use batching because a callback wakes an application thread. That thread should not take the CPU
+     * before the loop has finished its iteration.
      */
     public void batchThoseOfThisThread() {
         batching.set(true);
@@ -171,9 +181,9 @@ public final class CallbackBatcher implements Runnable {
     }
 
     /**
-     * Hands the remaining callbacks of each batch that has made no progress since the previous call to another thread.
-     * Also resubmits the callbacks for which the executor had no thread. Must be called periodically, by one thread at
-     * a time.
+     * Restarts callbacks that are stuck. If a batch has made no progress since the previous call of this method,
+     * another thread takes over the batch's remaining callbacks. Callbacks that the executor rejected for lack of a
+     * thread are submitted again. Must be called periodically, by one thread at a time.
      */
     public void help() {
         for (Batch batch : running) {

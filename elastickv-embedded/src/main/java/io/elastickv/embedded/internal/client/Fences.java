@@ -15,13 +15,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Finds out whether a lost fence has prevented a write. A lost fence stays lost, so the check may follow the write. */
+/**
+ * Finds out whether a write was rejected because a fence was lost. A fence makes a write conditional on still holding a
+ * lock, and is lost when that lock grant ends. A lost fence never becomes valid again, so the check can run after the
+ * write.
+ */
 public final class Fences {
     private Fences() {}
 
     /**
-     * Returns the first of the fences that is certainly lost. A fence that cannot be checked within the store's timeout
-     * does not count as lost, so the future never fails.
+     * Returns the first fence whose lock is certainly no longer held with the fence's token. If a fence cannot be
+     * checked within the store's timeout, the fence is treated as still held. The future therefore never fails.
      */
     public static CompletableFuture<Optional<Fence>> firstLost(Store store, Collection<Fence> fences) {
         return Futures.all(fences.stream().map(fence -> ifLost(store, fence)))
@@ -38,7 +42,10 @@ public final class Fences {
                         : Optional.empty());
     }
 
-    /** Returns the result of a fenced batch, marked as {@link BatchResult#fenceLost} if a fence is lost. */
+    /**
+     * Returns the result of a batch that is conditional on holding locks (fences). If the batch was not applied and one
+     * of the locks is no longer held, the result is marked as {@link BatchResult#fenceLost}.
+     */
     public static CompletableFuture<BatchResult> explain(Store store, Batch batch, BatchResult result) {
         if (result.applied()) {
             return CompletableFuture.completedFuture(result);

@@ -25,8 +25,8 @@ final class Gather<T> {
     /**
      * Creates an instance that waits for the given number of parts.
      *
-     * @param changes whether the parts modify data; if so, a mix of successful and failed parts is reported as an
-     *     {@link OutcomeUnknownException}, because the operation has partly taken effect
+     * @param changes whether the parts modify data. If such an operation has both successful and failed parts, it has
+     *     partly taken effect and fails with an {@link OutcomeUnknownException}.
      */
     Gather(int parts, boolean changes, Completion<T> completion, Supplier<T> result) {
         this.missing = parts;

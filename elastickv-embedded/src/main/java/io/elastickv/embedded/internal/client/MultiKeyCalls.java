@@ -68,11 +68,12 @@ public final class MultiKeyCalls {
     }
 
     /**
-     * Reads the keys from their shards into {@code found}. If a shard no longer owns all the keys that it was asked
-     * for, those keys are grouped by shard again and retried.
+     * Reads the keys from their shards and adds the results to {@code found}. A shard may answer that some of the
+     * requested keys have moved to another shard. The keys of that request are then grouped by shard again and
+     * requested again.
      *
-     * @param divisible whether the keys may be read at different times, which allows a request to be split in half if
-     *     its response would be too large
+     * @param divisible whether the keys may be read at different times. If so, a request whose response would be too
+     *     large is split in half.
      */
     private static void getFrom(
             Requests requests,

@@ -7,11 +7,18 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * Converts the position in a key range to a string and back. A cursor is the URL-safe Base64 form of these fields: the
- * format version (1 byte), the last key that was covered without the range's prefix, and a CRC32C checksum (4 bytes).
+ * Converts a position in a key range to a string (the cursor) and back. A cursor is the URL-safe Base64 form of these
+ * fields:
  *
- * <p>The checksum covers the direction and the whole key, so a cursor of another partition, map or direction is
- * rejected. Even a forged cursor cannot lead out of the range, because the key always gets the range's prefix.
+ * <ul>
+ *   <li>the format version (1 byte);
+ *   <li>the last key that has been read past, with the range's key prefix removed;
+ *   <li>a CRC32C checksum (4 bytes).
+ * </ul>
+ *
+ * <p>A cursor's checksum is computed from the reading direction and the whole key, including the key's prefix. A cursor
+ * that was made for another partition, map or direction is therefore rejected. Even a forged cursor cannot point
+ * outside the range, because decoding always puts the range's own prefix in front of the key.
  */
 final class RangeCursor {
 

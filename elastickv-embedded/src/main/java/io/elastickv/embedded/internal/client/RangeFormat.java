@@ -13,7 +13,8 @@ import java.util.function.BiFunction;
  * Converts between the keys and values of a {@link StoreRange} and the keys and values of the store.
  *
  * @param prefix the prefix of all stored keys of the range
- * @param bounds encodes a bound as the part of a stored key that follows the prefix
+ * @param bounds encodes a lower or upper bound of the range. The result is a key of the store without the range's
+ *     prefix.
  * @param entry decodes a stored entry
  */
 public record RangeFormat<K, V>(

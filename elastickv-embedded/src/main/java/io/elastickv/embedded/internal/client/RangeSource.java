@@ -19,7 +19,10 @@ public interface RangeSource {
      */
     record Chunk(List<Map.Entry<Bytes, VersionedValue>> entries, byte @Nullable [] resumeKey) {}
 
-    /** Reads a range from its start to its end. Not thread-safe; a read must end before the next read starts. */
+    /**
+     * Reads a key range chunk by chunk, from start to end. Not thread-safe: each read must end before the next read
+     * starts.
+     */
     interface Reader {
 
         /**

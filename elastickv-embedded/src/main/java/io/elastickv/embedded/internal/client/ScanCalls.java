@@ -165,7 +165,8 @@ public final class ScanCalls {
             long deadlineNanos,
             Completion<Optional<Bytes>> completion) {
         if (next == runs.size()) {
-            // A shard may have been split in the meantime, and only a scan is certain to visit every slot.
+            // The known shards returned no key, but a shard may have been split in the meantime. Fall back to a scan,
+            // which is certain to visit every slot.
             ScanPosition start = new ScanPosition(0, 0, 0);
             scanFrom(
                     requests,
@@ -195,7 +196,8 @@ public final class ScanCalls {
                     public void failure(ElastickvException failure) {
                         ShardRoute asked = runs.get(next).owner();
                         if (requests.route(asked.id()) != asked) {
-                            // The shard has lost its slots in the meantime. The final scan covers those slots.
+                            // The shard's slots have moved to another shard in the meantime. The scan that runs after
+                            // all shards have been asked covers those slots.
                             randomKeyOf(requests, runs, next + 1, seed, deadlineNanos, completion);
                         } else {
                             completion.failure(failure);
@@ -218,8 +220,9 @@ public final class ScanCalls {
     }
 
     /**
-     * Clears the shards that own the remaining slots, and repeats until no slot remains. A shard that was split after
-     * the lookup clears only its own slots and reports them. Slots that move in a merge may be cleared twice.
+     * Deletes all keys in the slots that have not been cleared yet, by sending a command to each shard that owns some
+     * of these slots. Each shard reports which slots it has cleared. After a concurrent split, some slots are left
+     * over, so the method repeats until no slot remains. Slots that move in a concurrent merge may be cleared twice.
      */
     private static void clear(
             Requests requests, BitSet left, boolean begun, long deadlineNanos, Completion<@Nullable Void> completion) {

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the writes of a multi-key call, one write per slot.
  *
- * <p>The writes in flight use at most half of the node's admission limits, and the remaining writes start as earlier
- * writes finish. Otherwise a large call could exhaust the limits by itself and be partly rejected. This class is
- * thread-safe once {@link #start} has been called.
+ * <p>This class paces the writes of one large call. The writes in flight use at most half of the node's limits on
+ * concurrent requests, and the remaining writes start as earlier writes finish. Without pacing, the call could exhaust
+ * the limits by itself and be partly rejected. Thread-safe once {@link #start} has been called.
  */
 final class SlotWrites {
 
@@ -26,8 +26,9 @@ final class SlotWrites {
     private final long maxBytes;
     private final ArrayDeque<Part> waiting = new ArrayDeque<>();
     /**
-     * Counts the requests to start queued writes. The thread that raises the count from 0 to 1 starts the writes, also
-     * on behalf of the threads that arrive in the meantime.
+     * Ensures that only one thread at a time starts queued writes. Each thread that wants writes to be started
+     * increments this counter. The thread that raises the counter from 0 to 1 does the work, also for the threads that
+     * increment the counter in the meantime.
      */
     private final AtomicInteger drainRequests = new AtomicInteger();
 

@@ -41,9 +41,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point to the router for the client layer. A store combines the router with a timeout and with the executor
- * that completes futures. The blocking API and the asynchronous API share a store, and maps, watches, locks and
- * transactions are built on this class. Instances are immutable and thread-safe.
+ * The object through which the client code sends requests to the router. A {@code Store} combines the router with a
+ * timeout and with the executor that completes futures. Instances are immutable and thread-safe.
+ *
+ * <p>The blocking API and the asynchronous API share one {@code Store}. Maps, watches, locks and transactions are also
+ * built on this class.
  */
 public final class Store {
     /** The operations that can span slots. A higher layer implements them. */
@@ -206,9 +208,9 @@ public final class Store {
     }
 
     /**
-     * Sends a command to the shard that owns the command's slot. Only the commands that carry data count toward the
-     * node's admission limits. The other commands are always admitted, because they finish or keep alive work that is
-     * already in progress.
+     * Sends a command to the shard that owns the command's slot. A command that carries data counts toward the node's
+     * limits on requests in flight. Any other command bypasses the limits, because such a command only finishes or
+     * keeps alive work that has already started.
      */
     public CompletableFuture<CommandResult> write(Command.OnSlot command) {
         boolean carriesData =
@@ -217,8 +219,8 @@ public final class Store {
     }
 
     /**
-     * Reserves admission capacity for a call that sends several commands. The future completes with the action that
-     * releases the capacity.
+     * Reserves a share of the node's limits on requests in flight, for a call that sends several commands. The future
+     * completes with the action that releases the reservation.
      */
     public CompletableFuture<Runnable> reserve(int bytes) {
         return future(ShardCalls.since(
@@ -232,7 +234,10 @@ public final class Store {
         return future(permitted ? call : ShardCalls.since(ClusterVersion.SECOND, call));
     }
 
-    /** Redis transactions belong to cluster version 1, so their commits must not wait for version 2. */
+    /**
+     * Returns whether the command already exists in cluster version 1. Redis transactions are a feature of version 1,
+     * so their commits must not wait until the cluster has activated version 2.
+     */
     private static boolean isOfFirstVersion(Command command) {
         return command instanceof Command.AtomicBatch batch
                 && batch.requirements().stream()

@@ -112,7 +112,10 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
         return withPrefix(format.withPrefix(format.bounds().encodePrefix(leading)));
     }
 
-    /** A prefix with a complete hash tag confines the range to one slot. */
+    /**
+     * Returns the part of this range whose keys have the prefix. If the prefix contains a complete hash tag, all these
+     * keys are in one slot, and only that slot is read.
+     */
     private KeyRange<K, V> withPrefix(byte[] prefix) {
         RangeSource narrowed = ReservedKeys.hasHashTag(prefix) ? new PartitionSource(KeySlot.of(prefix)) : source;
         return new StoreRange<>(store, narrowed, format, keys.intersect(KeyInterval.withPrefix(prefix)), reverse);
@@ -198,14 +201,18 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
     /** Returns the keys of this range that follow a cursor. */
     KeyInterval keysAfter(String cursor) {
         byte[] key = RangeCursor.decode(format.prefix(), reverse, cursor);
-        // The checksum does not distinguish between the partitions to which the range of one map can be narrowed.
+        // A map's range can be narrowed to one partition. The cursor's checksum is the same kind for all partitions of
+        // the map, so check separately that the cursor belongs to this partition.
         if (source instanceof PartitionSource && !keys.isEmpty() && !haveSamePartition(keys.from(), key)) {
             throw RangeCursor.invalid();
         }
         return keys.beyond(key, reverse);
     }
 
-    /** Returns whether two keys are equal up to the end of the hash tag that the first key must contain. */
+    /**
+     * Returns whether {@code other} starts with the same bytes as {@code tagged}, up to the end of the hash tag. The
+     * key {@code tagged} must contain a hash tag.
+     */
     private static boolean haveSamePartition(byte[] tagged, byte[] other) {
         int tagEnd = ReservedKeys.hashTagEnd(tagged);
         return ReservedKeys.startsWith(other, Arrays.copyOf(tagged, tagEnd));

@@ -12,8 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call that acquires permits. If the call's ticket expires during an outage, the call joins the queue again with a
- * new ticket. Any thread may call {@link #start} and {@link #cancel}. The other methods run on the node's
+ * One call that acquires permits of a lock or semaphore. The call's request in the lock's queue is called a ticket. If
+ * the ticket expires during an outage, the call joins the queue again with a new ticket.
+ *
+ * <p>Any thread may call {@link #start} and {@link #cancel}. The other methods run on the node's
  * {@link SerialExecutor}.
  */
 final class Acquisition {
@@ -63,7 +65,8 @@ final class Acquisition {
             fail(e);
             return;
         }
-        // A call that is prepared to wait does not time out while the shard answers the node's earlier requests.
+        // The request may have to queue behind this node's earlier requests to the shard. If the caller is willing to
+        // wait for the lock, the timeout restarts whenever the shard answers one of those earlier requests.
         long timeoutNanos = store.timeout().toNanos();
         long joinByNanos = store.deadlineNanos();
         tickets.requests.submit(
@@ -102,7 +105,8 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // A request that does not wait is queued only behind permits that a finishing transaction occupies.
+                // Even a request that does not want to wait can be queued, but only behind permits that a finishing
+                // transaction still occupies. Give such a request a short time.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

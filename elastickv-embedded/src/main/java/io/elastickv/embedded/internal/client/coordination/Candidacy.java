@@ -13,8 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A candidate that acquires the election's lock again after each term, and notifies its listener. The steps of the
- * campaign run on the node's {@link SerialExecutor}, and the listener runs on the executor for listeners. Thread-safe.
+ * A candidate in a leader election. The candidate becomes leader by acquiring the election's lock, and asks for the
+ * lock again whenever its leadership has ended. The candidate notifies its listener of these changes.
+ *
+ * <p>The steps of the campaign run on the node's {@link SerialExecutor}, and the listener runs on the executor for
+ * listeners. Thread-safe.
  */
 final class Candidacy implements Election {
     private static final Logger LOG = LoggerFactory.getLogger(Candidacy.class);

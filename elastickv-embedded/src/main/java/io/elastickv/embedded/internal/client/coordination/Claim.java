@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's side of one ticket, from the request until the release. Subclasses send the commands.
+ * This node's record of one ticket, from the request until the release. A ticket is an entry in a shard that waits for
+ * or holds the permits of a lock or semaphore. Subclasses send the commands to the shard.
  *
  * <p>Any thread may call {@link #isHeld}, {@link #token} and {@link #release}. All other methods run on the node's
  * {@link SerialExecutor}, and the futures complete there.
@@ -30,7 +31,8 @@ abstract class Claim {
     final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
     /**
-     * Completes when the shard no longer has the ticket, or when the first attempt to release the ticket has failed.
+     * Completes when the shard has removed the ticket (the lock request). Also completes if the first attempt to
+     * release the ticket fails.
      */
     final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
@@ -62,7 +64,10 @@ abstract class Claim {
     /** Sends the release, and repeats the release for as long as the shard may still have the ticket. */
     abstract void sendRelease();
 
-    /** The shard's lease starts later than this node's, and lasts a tenth longer to allow for different clock rates. */
+    /**
+     * Returns the time until which this node may rely on the lease. The shard keeps the lease longer than this node
+     * assumes: the shard starts to count later, and adds 10 % to allow for different clock rates.
+     */
     private long validUntil(long sentNanos) {
         return sentNanos + leaseNanos - leaseNanos / 10;
     }
@@ -99,7 +104,10 @@ abstract class Claim {
         }
     }
 
-    /** Accepts a grant. If little of the lease is left, as after an outage, the grant waits for the next renewal. */
+    /**
+     * Records that the shard has granted the lock. If little of the lease is left, for example after an outage, the
+     * caller is not notified until the lease has been renewed.
+     */
     final void offer(long newToken) {
         offeredToken = Math.max(offeredToken, newToken);
         if (offeredToken > 0 && answered.isDone() && leftNanos() > leaseNanos / 3) {
@@ -140,7 +148,10 @@ abstract class Claim {
         return released;
     }
 
-    /** If the request is still in flight, its answer triggers the release, so that the release cannot overtake it. */
+    /**
+     * Ends the claim and releases the lock request. If the request is still in flight, the release is sent only after
+     * the answer has arrived. A release sent earlier could reach the shard before the request.
+     */
     final void withdraw() {
         if (end() && answered.isDone()) {
             sendRelease();
@@ -161,7 +172,10 @@ abstract class Claim {
         return first;
     }
 
-    /** Returns the pause until the next renewal. Pauses end at common times, so that renewals share rounds. */
+    /**
+     * Returns the pause until the next renewal of a lease. The pause is shortened to end at a multiple of a fixed
+     * interval. Several renewals are then sent at the same time and can be replicated together.
+     */
     static long renewalPauseNanos(long leaseNanos, long nowNanos) {
         return leaseNanos / 4 - Math.floorMod(nowNanos, leaseNanos / 20);
     }

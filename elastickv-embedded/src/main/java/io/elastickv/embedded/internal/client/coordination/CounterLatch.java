@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A latch that stores how often it has been counted down. Each count is an increment, so counts never conflict with
- * each other. Waiting callers watch the counter.
+ * A countdown latch, stored as a counter of how often the latch has been counted down. Counting down atomically
+ * increments the counter, so concurrent callers never conflict. Waiting callers watch the counter for changes.
  */
 record CounterLatch(Store store, Bytes key, Watch<Bytes, Bytes> changes, long initial) implements DistributedLatch {
     static Bytes keyOf(String name) {
@@ -79,7 +79,10 @@ record CounterLatch(Store store, Bytes key, Watch<Bytes, Bytes> changes, long in
         }
     }
 
-    /** Reads the count even if the waiting time is very short. During an outage, the watch takes over the waiting. */
+    /**
+     * Returns whether the latch is open, and allows enough time for this read even if the caller's waiting time is very
+     * short. If the cluster is unavailable, the result is false, and the caller then waits by watching the counter.
+     */
     private boolean isOpenNow() {
         try {
             return countBy(store.blocking().withTimeout(Duration.ofNanos(Tickets.ROUND_NANOS))) == 0;

@@ -17,8 +17,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Hands grants and ephemeral entries to the application, either through a future or by blocking. If the application
- * stops waiting, this class releases whatever arrives afterwards. Thread-safe.
+ * Hands acquired locks and ephemeral entries to the application, either through a future or as the result of a blocking
+ * call. If the application stops waiting and the lock or entry arrives later, this class releases the lock or entry.
+ * Thread-safe.
  *
  * @param store completes its futures where the application's callbacks run
  */
@@ -93,7 +94,10 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
         Futures.ignore(sent.thenCompose(Claim::release), "deleting an abandoned ephemeral entry");
     }
 
-    /** Returns a future for the application. Runs {@code abandon} if that future ends with any other outcome. */
+    /**
+     * Returns a future for the application that completes like {@code own}. If the returned future ends with another
+     * outcome, for example because the application cancels it, {@code abandon} runs.
+     */
     private static <T> CompletableFuture<T> handOver(CompletableFuture<T> own, Executor executor, Runnable abandon) {
         CompletableFuture<T> given = new CompletableFuture<>();
         Futures.consume(
@@ -113,7 +117,7 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
         return given;
     }
 
-    /** Returns a future that completes after the given future, where the application's callbacks run. */
+    /** Returns a future that completes after {@code own}, on the executor that runs the application's callbacks. */
     CompletableFuture<Void> notifyAfter(CompletableFuture<?> own) {
         return own.thenRunAsync(() -> {}, store::callback);
     }

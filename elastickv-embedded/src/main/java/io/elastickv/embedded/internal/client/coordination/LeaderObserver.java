@@ -36,7 +36,10 @@ final class LeaderObserver implements Watch.Registration {
         this.listeners = listeners;
     }
 
-    /** Reads the leader. The read waits briefly while the leader has {@code knownToken}. */
+    /**
+     * Reads the current leader of an election. If that leader's fencing token equals {@code knownToken}, the read first
+     * waits briefly for a new leader.
+     */
     static CompletableFuture<Optional<LockHolder>> read(Store store, String name, long knownToken) {
         byte[] encoded = ApiMapping.checkName(name);
         long deadlineNanos = store.deadlineNanos();

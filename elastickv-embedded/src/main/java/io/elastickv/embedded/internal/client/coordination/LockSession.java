@@ -22,12 +22,15 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The lease that covers all tickets of this node with one lease duration (ADR 0032). The session renews its tickets
- * with one command per shard, and learns of grants through one poll per shard. Runs on the node's
- * {@link SerialExecutor}.
+ * One lease that is shared by all of this node's lock requests (tickets) that have the same lease duration (ADR 0032).
+ * The session renews its tickets with one command per shard. One long poll per shard tells the session which tickets
+ * have been granted. Runs on the node's {@link SerialExecutor}.
  */
 final class LockSession {
-    /** Keeps tickets that expire one shortly after another from causing a check of all tickets each. */
+    /**
+     * The minimum interval between two checks of all tickets (lock requests). Without a minimum, many tickets that
+     * expire in quick succession would each trigger such a check.
+     */
     private static final long MIN_TICK_NANOS = 10_000_000L;
 
     private static final int MANY_TICKETS = 500;
@@ -82,8 +85,10 @@ final class LockSession {
         }
 
         /**
-         * Returns whether the next renewal should include this ticket. A renewal in flight is repeated in case its
-         * message was lost. A large renewal is repeated later, because a slow shard would only fall further behind.
+         * Returns whether the next renewal command should include this ticket (lock request). If a renewal has stayed
+         * unanswered for a while, the ticket is included again, because the message may be lost. A session with many
+         * tickets waits longer before this repetition, because large extra commands would make a slow shard even
+         * slower.
          */
         boolean needsRenewal(long nowNanos) {
             long repeatNanos = leaseNanos / 8 * (claims.size() < MANY_TICKETS ? 1 : 3);
@@ -91,7 +96,10 @@ final class LockSession {
                     && (!renewing || nowNanos - renewingNanos >= repeatNanos);
         }
 
-        /** Never gives up, because the session's other tickets may keep renewing the record that covers this ticket. */
+        /**
+         * Sends the release of the ticket (lock request), and retries until the release succeeds. Waiting for the
+         * ticket to expire would not work, because the session's other tickets may keep renewing the shared lease.
+         */
         @Override
         void sendRelease() {
             long deadlineNanos = store.deadlineNanos();
@@ -146,7 +154,8 @@ final class LockSession {
     private void onNews(CoordinationAnswer.TicketState state) {
         SessionClaim claim = claims.get(state.id());
         if (claim == null) {
-            // A request whose outcome was unknown can be applied after its release, and must then be released again.
+            // If the outcome of the lock request was unknown, the shard may apply the request after the release. The
+            // request must then be released a second time.
             SessionClaim stray = new SessionClaim(new Ticket(state.id(), 0, 0, 0, ""), state.slot(), "");
             stray.sendRelease();
         } else if (state.token() > 0) {
@@ -201,7 +210,10 @@ final class LockSession {
         }
     }
 
-    /** Makes sure that the next renewal starts within the given pause, even if a check has skipped the tickets. */
+    /**
+     * Records that a renewal has ended, and schedules the next check for due renewals within {@code pauseNanos}. The
+     * check is needed because an earlier check may have skipped these tickets while the renewal was in flight.
+     */
     private void renewalEnded(List<SlotNumber> tickets, long sentNanos, long pauseNanos) {
         claimsOf(tickets).filter(claim -> claim.renewingNanos == sentNanos).forEach(claim -> claim.renewing = false);
         if (!claims.isEmpty()) {
@@ -244,7 +256,8 @@ final class LockSession {
     }
 
     /**
-     * Sends a command for sorted items, and further commands for the items that a split has moved elsewhere.
+     * Sends one command for items that are sorted by slot. If a split has moved some of the slots to other shards,
+     * further commands are sent for the items in those slots.
      *
      * @param send sends one command and returns the last slot of the shard that applied the command
      */

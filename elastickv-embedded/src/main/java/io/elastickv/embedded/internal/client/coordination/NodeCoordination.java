@@ -54,7 +54,8 @@ public final class NodeCoordination {
     /**
      * Creates the service, which starts no thread.
      *
-     * @param listeners runs the listeners of elections, which may block, and the backlog of a burst of requests
+     * @param listeners runs the listeners of elections, which may block. After a burst of requests, this executor also
+     *     runs the internal tasks that have piled up.
      * @param watches returns a watch on one key
      */
     public NodeCoordination(

@@ -10,7 +10,10 @@ import io.elastickv.embedded.internal.command.Ticket;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.concurrent.CompletableFuture;
 
-/** A ticket of cluster version 2, which polls for its own turn and renews its own lease. */
+/**
+ * A lock request in the form that cluster version 2 uses. Each such request has a separate lease that it must renew,
+ * and polls the shard to find out whether it has been granted.
+ */
 final class OwnLeaseClaim extends Claim {
     private final Wanted wanted;
     private Runnable cancelTick = () -> {};

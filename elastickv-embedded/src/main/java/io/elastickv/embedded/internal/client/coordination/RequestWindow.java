@@ -11,9 +11,9 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Limits the requests in flight to each shard, and starts the other requests in the order of their arrival. Without the
- * limit, a renewal could wait behind a burst of this node's own requests until the lease is over. Runs on the node's
- * {@link SerialExecutor}.
+ * Limits the number of this node's lock requests in flight to each shard. Further requests wait and start in arrival
+ * order. Without the limit, a lease renewal could be stuck behind a burst of this node's own requests until the lease
+ * expires. Runs on the node's {@link SerialExecutor}.
  */
 final class RequestWindow {
     private static final int MAX_IN_FLIGHT = 256;
@@ -23,8 +23,8 @@ final class RequestWindow {
         /**
          * Sends the command. The request is in flight until the returned future completes.
          *
-         * @param progressNanos the time of the submission, or the later time at which the shard last answered a request
-         *     that was ahead of this request
+         * @param progressNanos the time at which this request was submitted. If the shard has since answered requests
+         *     that were queued ahead of this request, the time of the latest such answer.
          */
         CompletableFuture<?> send(long progressNanos);
     }

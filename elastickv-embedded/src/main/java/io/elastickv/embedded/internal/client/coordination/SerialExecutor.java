@@ -8,14 +8,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks one at a time in the order of their submission, except that urgent tasks overtake the others. A thread
- * that finds the executor idle runs the tasks. That thread may be an event loop, so tasks must be short and must not
- * run the application's code.
+ * Runs tasks one at a time in the order of their submission, except that urgent tasks go first.
+ *
+ * <p>The executor has no thread of its own. If the executor is idle, the thread that submits a task runs the tasks.
+ * That thread may be an event loop, so tasks must be short and must not run the application's code.
  */
 final class SerialExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(SerialExecutor.class);
 
-    /** Keeps a burst from occupying an event loop or the timer thread, both of which the renewals need. */
+    /**
+     * The maximum number of tasks that a submitting thread runs before it hands the rest to another thread. The
+     * submitting thread may be an event loop or the timer thread, and lease renewals need both.
+     */
     private static final int MAX_TASKS_PER_CALLER = 256;
 
     private final Executor backlog;

@@ -12,8 +12,9 @@ public final class SessionExpiry {
     private SessionExpiry() {}
 
     /**
-     * Measures the leases in one replica, and sends the commands that are due if the replica is the leader. Must be
-     * called on the replica's event loop.
+     * Updates how long the lock leases in one replica have gone without a renewal. If the replica is the leader, also
+     * sends the commands that are due, such as those that end expired sessions. Must be called on the replica's event
+     * loop.
      *
      * @param clockMillis the clock with which the replica would stamp a command
      */

@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one long poll open to each shard in which a session has tickets. The polls report the tickets that have been
- * granted or revoked. Each answer names the shard's slots, so the polls follow splits and merges. Runs on the node's
- * {@link SerialExecutor}.
+ * Keeps one long poll open to each shard in which a session has lock requests (tickets). The polls report the tickets
+ * that have been granted or revoked. Each answer names the slots that the shard owns, so this class can adjust the
+ * polls after a split or a merge. Runs on the node's {@link SerialExecutor}.
  */
 final class SessionPolls {
     static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
 /**
- * One side of a reentrant read-write lock. The cluster stores one ticket for each thread, and this class counts how
- * often the thread has acquired the lock.
+ * The read lock or the write lock of a reentrant read-write lock. The cluster stores only one lock request for each
+ * thread. This class counts locally how often the thread has acquired the lock.
  */
 final class ThreadLock implements FencedLock {
     record Holder(String name, Thread thread) {}
@@ -31,7 +31,10 @@ final class ThreadLock implements FencedLock {
     private final boolean write;
     private final Map<Holder, Hold> holds;
 
-    /** @param holds of all locks of the node, so that two objects of one name are one lock */
+    /**
+     * @param holds the hold counts of all locks of the node. Because the map is shared, two lock objects with the same
+     * name behave as one lock.
+     */
     ThreadLock(Grants grants, Wanted wanted, Map<Holder, Hold> holds) {
         this.grants = grants;
         this.wanted = wanted;

@@ -23,14 +23,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Creates the tickets of a node, and ends them when the node closes. Any thread may call {@link #hasEnded} and
- * {@link #close}. The other methods run on the {@link SerialExecutor} of {@link #store}.
+ * Creates a node's tickets, and releases the tickets when the node closes. A ticket is a request for a lock or
+ * semaphore, or the ownership of an ephemeral entry.
+ *
+ * <p>Any thread may call {@link #hasEnded} and {@link #close}. The other methods run on the {@link SerialExecutor} of
+ * {@link #store}.
  */
 final class Tickets {
     /** A waiting time that never ends in practice, and that does not overflow when it is added to a clock. */
     static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
 
-    /** The least time that a request gets for its replication round, however short the waiting time is. */
+    /**
+     * The minimum time that a lock request is given to be replicated and answered, even if the caller's waiting time is
+     * shorter.
+     */
     static final long ROUND_NANOS = 500_000_000L;
 
     /** The maximum number of held locks, waiting requests and ephemeral entries of one node. */
@@ -42,7 +48,10 @@ final class Tickets {
     /** Paces the requests for permits. */
     final RequestWindow requests;
 
-    /** Paces the writes of ephemeral entries, which must not delay locks when transactions block the writes. */
+    /**
+     * Limits the writes of ephemeral entries that are in flight. These writes have their own limit, because a
+     * transaction can block them, and blocked writes must not delay lock requests.
+     */
     private final RequestWindow ephemeralWrites;
 
     /** Like {@link #store}, but its timers and futures overtake the other tasks of the serial executor. */
@@ -67,7 +76,10 @@ final class Tickets {
         return closed || store.hasEnded();
     }
 
-    /** Records that a shard has shown cluster version 3 to be active before this node was notified. */
+    /**
+     * Records that new lock requests must use sessions, which cluster version 3 introduced. Called when a shard's
+     * answer shows that version 3 is active, although this node has not been notified of that yet.
+     */
     void requireSessions() {
         sessionsRequired = true;
     }

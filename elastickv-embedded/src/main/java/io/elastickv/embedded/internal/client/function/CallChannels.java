@@ -15,22 +15,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Assigns a {@link CallId} to each function call that this node sends to another node. Calls share a channel only if
- * they have the same first key. Such calls wait for each other anyway, so the channel's record of results adds no
- * conflicts.
+ * Assigns a {@link CallId} to each function call that this node sends to another node. The ID places the call in a
+ * <em>channel</em>, which is a group of calls whose results are stored in one entry.
  *
- * <p>A result stays stored until the next call on its channel. Large results in many slots would fill the replicas, so
- * this class also selects the results that must be removed earlier. Thread-safe.
+ * <p>Only calls with the same first key share a channel. Such calls wait for each other anyway, so writing the
+ * channel's shared entry causes no additional conflicts.
+ *
+ * <p>The result of a function call normally stays stored until a later call reuses the entry that holds the result.
+ * Large results in many slots could fill the replicas' memory in the meantime. This class therefore also selects the
+ * results that must be removed earlier. Thread-safe.
  */
 final class CallChannels {
 
     /** Bounds the number of results in one record. */
     private static final int MAX_CALLS_PER_CHANNEL = 64;
 
-    /** Results of up to this size per channel are not worth a write that removes them. */
+    /**
+     * If the stored results of a channel (a group of calls) take at most this many bytes, removing them is not worth an
+     * extra write.
+     */
     private static final int SMALL_RESULTS_BYTES = 1 << 10;
 
-    /** The total size of the larger results that idle channels may keep. */
+    /**
+     * The maximum total size of the results that stay stored for channels (groups of calls) with no call in progress.
+     * Small results do not count.
+     */
     static final long MAX_IDLE_BYTES = 8 << 20;
 
     private record ChannelName(int slot, int number) {}
@@ -38,7 +47,8 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id names the channel, and marks all calls with these results as ended
+     * @param id identifies the channel (the group of calls) that holds the results, and declares that all calls with
+     *     these results have ended
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}

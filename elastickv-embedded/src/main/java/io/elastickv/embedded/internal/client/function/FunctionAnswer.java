@@ -20,7 +20,8 @@ import java.util.List;
  * The answer to a {@link FunctionRequest}: one byte with the outcome and two flags, followed by the function's result
  * or an error message. The flags are set only in answers to requests that have an ID.
  *
- * @param recorded whether the outcome is stored, so that no other copy of the call can take effect
+ * @param recorded whether the outcome is stored in the cluster, so that a retry of the call cannot take effect a second
+ *     time
  * @param contended whether other calls were competing for the call's keys
  */
 record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean contended) {

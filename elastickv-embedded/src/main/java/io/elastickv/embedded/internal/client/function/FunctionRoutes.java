@@ -8,11 +8,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the node that runs a function call. Calls share commits only if they run on the same node.
+ * Chooses the node that runs a function call. The choice matters because several calls can be committed together only
+ * if they run on the same node.
  *
- * <p>A call normally runs on the leader of its first key. Calls that span slots can compete for keys although their
- * first keys have different leaders. While the calls of a function are contended, they therefore all go to the leader
- * of one fixed slot. Only speed depends on this choice. Thread-safe.
+ * <p>A function call normally runs on the node that leads the shard of the call's first key. Calls that use several
+ * slots can compete for the same keys and still run on different nodes. While a function's calls are competing, all of
+ * them therefore go to the leader of one fixed slot.
+ *
+ * <p>The choice of node affects only speed, not correctness. Thread-safe.
  */
 final class FunctionRoutes {
 

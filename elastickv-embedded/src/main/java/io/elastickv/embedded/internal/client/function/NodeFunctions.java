@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /** Implements {@link Functions} for a node: validates each call and starts a {@link RoutedCall}. Thread-safe. */
 public final class NodeFunctions implements Functions {
 
-    /** Sends function calls to other nodes, which pass them to their {@link #handler}. */
+    /** Sends function calls to other nodes. The receiving node passes each call to its {@link #handler}. */
     public interface Peers {
         void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback);
 

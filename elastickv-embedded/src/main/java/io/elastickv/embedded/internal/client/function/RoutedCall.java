@@ -19,9 +19,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one function call to the node that should run it, and repeats the call if that node fails. The copies of a call
- * have the same ID, so at most one of them takes effect and all of them return its result. Until cluster version 3 is
- * active, a call has no ID and is never repeated once it may have arrived. Thread-safe.
+ * Sends one function call to the node that should run the function, and sends the call again if that node fails. Each
+ * transmission is called a <em>copy</em>. All copies have the same ID, so at most one copy takes effect, and every copy
+ * returns that copy's result. Thread-safe.
+ *
+ * <p>Until cluster version 3 is active, a call has no ID. A call without an ID is never sent again once it may have
+ * reached the other node.
  */
 final class RoutedCall {
 
@@ -52,17 +55,21 @@ final class RoutedCall {
     private final long beganNanos;
     private final long deadlineNanos;
 
-    // Only the latest copy of the call changes these fields, and its steps never run concurrently.
+    // A call may be sent several times. Only the latest attempt changes these fields, and the steps of that attempt
+    // never run concurrently.
     private final AtomicInteger latestCopy = new AtomicInteger();
     private volatile @Nullable CallId id;
 
-    /** Whether an earlier copy was left without a definite answer, and may therefore still take effect. */
+    /** Whether an earlier attempt to send the call got no definite answer, and may therefore still take effect. */
     private volatile boolean inDoubt;
 
     /** Whether the result is stored in the cluster. */
     private volatile boolean recorded;
 
-    /** One future for each copy that was sent, which completes when the copy's answer or failure has been handled. */
+    /**
+     * One future for each time that the call was sent. The future completes when the answer or the failure of that
+     * attempt has been handled.
+     */
     private final List<CompletableFuture<Boolean>> sentCopies = new CopyOnWriteArrayList<>();
 
     private volatile Runnable cancelTimer = () -> {};
@@ -126,7 +133,8 @@ final class RoutedCall {
                     + " or on the leader of the key's shard; register the function on every node"));
             return;
         }
-        // Client sessions already make a local commit take effect only once, so a first copy needs no ID.
+        // The function runs on this node, where the client session already ensures that the commit is applied only
+        // once. The call needs an ID only if an earlier attempt may still take effect.
         Futures.consume(node.runner.run(nextCopy(inDoubt), blocking), this::finish, this::fail);
     }
 
@@ -155,7 +163,10 @@ final class RoutedCall {
         });
     }
 
-    /** Repeats the call without waiting for its timeout if the target has lost its leadership or its connection. */
+    /**
+     * Monitors the node {@code target} to which the call was sent. If that node loses its leadership or becomes
+     * unreachable, the call is sent again without waiting for the timeout.
+     */
     private void watchLeader(int copy, String target) {
         cancelTimer = store.after(LEADER_CHECK_NANOS, () -> {
             if (result.isDone() || latestCopy.get() != copy || !mayRepeat()) {
@@ -226,7 +237,8 @@ final class RoutedCall {
             recorded = answer.recorded();
             result.complete(answer.body());
         } else if (answer.recorded() && answer.outcome() == FunctionAnswer.Outcome.UNKNOWN) {
-            // The result was too large to store, but the answer to the copy that took effect may still arrive.
+            // An earlier attempt of the call took effect, but its result was too large to store for retries. Wait,
+            // because the answer to that earlier attempt may still arrive.
             Runnable giveUp = () -> result.completeExceptionally(answer.toException(request.name()));
             Futures.ignore(Futures.all(sentCopies.stream()).thenRun(giveUp), "waiting for an earlier copy of a call");
         } else if (answer.recorded()) {

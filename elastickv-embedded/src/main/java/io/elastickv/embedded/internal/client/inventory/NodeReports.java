@@ -58,7 +58,7 @@ final class NodeReports {
     /**
      * Asks the nodes in parallel. The future completes with the reports that arrive before the deadline, by node name.
      *
-     * @param includePeers whether to also ask the further nodes that the given nodes reach
+     * @param includePeers whether to also ask the other nodes to which the given nodes are connected
      */
     CompletableFuture<SortedMap<String, NodeReport>> collect(
             List<String> nodes, boolean includePeers, long deadlineNanos) {

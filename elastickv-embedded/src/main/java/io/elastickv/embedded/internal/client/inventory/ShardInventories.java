@@ -31,7 +31,8 @@ final class ShardInventories {
             InventoryAnswer page =
                     store.until(deadlineNanos).await(false, here -> here.read(query, InventoryAnswer.class));
             if (!ofShard.isEmpty() && page.lastSlot() != lastSlot) {
-                // A split or a merge has changed the shard's slots since the earlier pages, so they are read again.
+                // A split or a merge has changed the shard's slots since the earlier pages were read, so read the shard
+                // again from the start.
                 ofShard.clear();
                 continue;
             }

@@ -12,13 +12,18 @@ import java.util.stream.Collectors;
 
 /**
  * A random sample of the ages of a map's entries. Eviction uses the sample to estimate how old an entry must be in
- * order to be evicted. The sample holds at most 16,384 ages, so its memory use does not grow with the map. If the map
- * has no more entries than that, the sample includes every entry. Not thread-safe.
+ * order to be evicted. Not thread-safe.
+ *
+ * <p>The sample holds at most 16,384 ages, so its memory use does not grow with the map. For a map with at most 16,384
+ * entries, the sample includes every entry.
  */
 final class AgeSample {
     static final int CAPACITY = 16_384;
 
-    /** Evenly spread keys deviate from their expected number by less than this fraction. */
+    /**
+     * If the keys are spread evenly over the slots, the number of keys in the sampled slots differs from the expected
+     * number by less than this fraction.
+     */
     private static final double MAX_DEVIATION = 0.05;
 
     /** No slot holds more than this fraction of evenly spread keys. */
@@ -28,8 +33,8 @@ final class AgeSample {
     record Age(Period period, long version) {}
 
     /**
-     * An age with its relative position, from 0 (oldest) to 1 (newest), among the sampled writes of the same shard and
-     * time interval.
+     * The age of an entry, together with the entry's rank from 0 (oldest) to 1 (newest). The rank compares the entry
+     * with the other sampled entries that the same shard wrote in the same time interval.
      */
     private record Ranked(Age age, double rank) {}
 
@@ -61,8 +66,8 @@ final class AgeSample {
     }
 
     /**
-     * Returns whether the entries added so far can stand for the whole map. They cannot if hash tags have put many
-     * related keys into one slot, whether or not that slot has been sampled.
+     * Returns whether the entries added so far are representative of the whole map. The result is false if hash tags
+     * have put many related keys into one slot, even if that slot has not been sampled.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -74,8 +79,8 @@ final class AgeSample {
      * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
      *
      * <p>The {@link WriteTimeline} divides time into intervals. Within one interval, the order of writes is known for
-     * each shard, but not across shards. If only some entries of an interval are needed to reach {@code count}, the
-     * predicate takes the same fraction of that interval's entries from each shard, oldest first.
+     * each shard, but not across shards. Sometimes only a part of an interval, for example 30 %, is needed to reach
+     * {@code count}. The predicate then accepts the oldest 30 % of each shard's entries in that interval.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

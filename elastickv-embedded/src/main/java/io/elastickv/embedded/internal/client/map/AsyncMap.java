@@ -248,9 +248,9 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
      * Applies a function to a key's value. Updates that contend for a key on this node wait in a queue and run one
      * after another. If the key's queue is in use, this update joins it.
      *
-     * <p>Otherwise the update first runs outside the queue, so that a slow function does not delay other callers. It
-     * writes its result only if the value has not changed since it was read. If the value has changed, the update joins
-     * the queue and runs again.
+     * <p>If no other update is queued for the key, the update first runs outside the queue, so that a slow function
+     * does not delay other callers. The new value is written only if the key has not changed since it was read. If the
+     * key has changed, the update joins the queue and runs again.
      */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
         long deadlineNanos = store.deadlineNanos();

@@ -33,9 +33,9 @@ import java.util.function.Predicate;
  * Each eviction first samples the ages of the entries and chooses one age limit for the whole map. It then lists the
  * keys and deletes the entries that are older than the age limit.
  *
- * <p>The shards have no index by age, so each eviction must list the map's keys to find the old entries. Each eviction
- * also removes at least a tenth of the entries. The number of keys listed per removed entry is therefore bounded by a
- * constant, however large the map is.
+ * <p>The shards have no index by age, so each eviction must list all keys of the map to find the old entries. To make
+ * up for that cost, each eviction removes at least a tenth of the entries. The number of keys listed per removed entry
+ * therefore does not grow with the size of the map.
  *
  * <p>A call must not start until the future of the previous call has completed.
  */
@@ -77,8 +77,8 @@ final class Eviction {
     }
 
     /**
-     * Evicts entries and returns their number. Holds a cluster-wide lock meanwhile, because several nodes that each
-     * removed the excess would remove too much. Returns 0 if another node holds the lock.
+     * Evicts entries and returns their number. The method holds a cluster-wide lock while it evicts, because too many
+     * entries would be lost if several nodes each removed the excess. Returns 0 if another node holds the lock.
      */
     CompletableFuture<Long> run() {
         return acquire(LeaseCommand.Action.TRY)
@@ -99,10 +99,11 @@ final class Eviction {
     }
 
     /**
-     * Samples the ages of the entries, starting with the first few slots of each shard. These slots are normally a
-     * random sample, because hashing spreads the keys evenly over all slots. However, keys with the same hash tag (the
-     * part of a key in braces) share one slot. If the keys turn out to be spread unevenly, the other slots are read
-     * too.
+     * Samples the ages of the entries. Normally only the first few slots of each shard are read. These slots are a
+     * random sample, because hashing spreads the keys evenly over all slots.
+     *
+     * <p>Keys with the same hash tag (the part of a key in braces) share one slot, so the keys may be spread unevenly.
+     * If the first slots show an uneven spread, the other slots are read too.
      */
     private CompletableFuture<AgeSample> sample(long size) {
         double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));

@@ -28,8 +28,12 @@ final class MapPages {
 
     /**
      * Counts the map's entries by asking all shards in parallel. A shard normally answers from its counters in a single
-     * response. Further requests are needed if the shard has been split in the meantime, or if the answering node runs
-     * the previous release, which counts at most 100,000 entries per response.
+     * response. Further requests are needed in two cases:
+     *
+     * <ul>
+     *   <li>The shard has been split in the meantime.
+     *   <li>The answering node runs the previous release, which counts at most 100,000 entries per response.
+     * </ul>
      */
     CompletableFuture<Long> count() {
         return Futures.all(slotsByShard().stream()

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and deletes key ranges of a map. The keys of such a range are spread over all shards. Each request names a
- * range of slots instead of a shard, and the response says up to which slot the shard has answered. The remaining slots
- * are requested next, so an operation misses no slot even if shards split or merge while it runs.
+ * Reads and deletes key ranges of a map. The keys of such a range are spread over all shards.
+ *
+ * <p>Each request names a range of slots instead of a shard. The response says up to which slot the shard has answered,
+ * and the remaining slots are requested next. An operation therefore misses no slot, even if shards split or merge
+ * while the operation runs.
  */
 final class MapRangeSource implements RangeSource {
 

@@ -114,8 +114,8 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     }
 
     /**
-     * Replaces the value of a key, or removes the key if {@code next} is null. Returns the old value, or null if the
-     * key is absent or {@code expected} rejects its value.
+     * Replaces the value of a key and returns the old value. A null {@code next} removes the key. If the key is absent
+     * or its value fails the test {@code expected}, nothing changes and the result is null.
      */
     private @Nullable V change(K key, Predicate<V> expected, @Nullable V next) {
         while (true) {

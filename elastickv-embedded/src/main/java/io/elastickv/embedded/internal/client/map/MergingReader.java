@@ -29,12 +29,15 @@ import org.jspecify.annotations.Nullable;
  * Reads a key range of a map in key order, by combining several sorted streams of entries (a k-way merge). Each stream
  * is called a <em>run</em>. A run covers a range of slots that one shard owned when the run was created.
  *
- * <p>If a shard is split during the read, its response covers only the lower slots of the requested range, and the
- * remaining slots become a new run. If two shards are joined, one shard simply answers for the runs of both.
+ * <p>Shards may split or merge during the read. After a split, a shard answers only for the lower slots of the
+ * requested range, and the reader starts a separate sorted stream for the remaining slots. After a merge, one shard
+ * simply answers the requests for the streams of both former shards.
  *
- * <p>Each run buffers one page of entries and requests the next page only when its buffer is empty, so no entry is read
- * twice. The buffers share a memory budget. If a value is larger than one buffer's share, the page contains only its
- * key. The reader fetches the value with an extra request when that key is next in order.
+ * <p>Each run (one shard's sorted stream) buffers one page of entries. A run requests its next page only when its
+ * buffer is empty, so no entry is read twice.
+ *
+ * <p>The buffers share a memory budget. If a value is larger than one buffer's share, the page contains only the key.
+ * When that key is next in order, the reader fetches the value with an extra request.
  */
 final class MergingReader implements RangeSource.Reader {
 
@@ -142,7 +145,10 @@ final class MergingReader implements RangeSource.Reader {
                         : UnsafeBytes.array(entries.get(entries.size() - 1).getKey()));
     }
 
-    /** Requests the next page of all drained runs in parallel. The runs change only after all pages have arrived. */
+    /**
+     * Requests the next page, in parallel, for each run (one shard's sorted stream) whose buffer is empty. The runs are
+     * updated only after all pages have arrived.
+     */
     private CompletableFuture<?> refill(Store store, int wanted) {
         List<Run> runs = List.copyOf(drained);
         int allRuns = runs.size() + buffered.size();
@@ -158,8 +164,9 @@ final class MergingReader implements RangeSource.Reader {
     }
 
     /**
-     * The first page of a run is a little larger than the run's share of the wanted entries. Later pages grow, because
-     * the shard has to search all slots of the run for each page.
+     * Returns the query for the next page of a run, which is one shard's sorted stream of entries. The first page is a
+     * little larger than the run's share of the wanted entries. Later pages are larger, because every page makes the
+     * shard search all slots of the run.
      */
     private RangeQuery.MapPage nextQuery(Run run, int wanted, int allRuns) {
         long share = Math.min(wanted, MIN_RUN_ENTRIES + 5L * wanted / (4L * allRuns));

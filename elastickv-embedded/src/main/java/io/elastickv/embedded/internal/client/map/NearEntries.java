@@ -18,13 +18,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the entries of a near cache in Caffeine, under their store keys (ADR 0053). Thread-safe.
  *
- * <p>Before a load reads the cluster, the load notes the key's current entry, and inserts an empty entry if there is
- * none. The load caches its result only if that same entry is still present. An invalidation removes the entry, so a
- * value that was read before an invalidation is never cached after the invalidation.
+ * <p>A value that was read before an invalidation is never cached after that invalidation. A load ensures this as
+ * follows:
  *
- * <p>An entry can also be found by an alias, which is an immutable copy of the application's key. Such a lookup does
- * not encode the key. Aliases change only while Caffeine holds the lock of the store key, so an entry and its alias
- * disappear together.
+ * <ul>
+ *   <li>Before reading from the cluster, the load remembers the key's current cache entry. If the key has none, the
+ *       load inserts an empty entry.
+ *   <li>An invalidation removes the key's entry.
+ *   <li>The load caches its result only if the remembered entry is still present.
+ * </ul>
+ *
+ * <p>A cache entry can also be found by an alias, which is an immutable copy of the application's key object. A lookup
+ * by alias saves the work of encoding the key. An alias is changed only while Caffeine holds the lock of the encoded
+ * key, so an entry and its alias disappear together.
  */
 final class NearEntries<V> {
     /** The estimated memory of an entry, apart from its key and value. */
@@ -34,8 +40,9 @@ final class NearEntries<V> {
     private static final int MAX_WEIGHT = 1 << 30;
 
     /**
-     * Lookups by alias report the use of an entry to Caffeine at most once in this interval. Reporting every use would
-     * cost more than the rest of a hit, because the reading threads also do Caffeine's maintenance.
+     * The minimum interval between two reports to Caffeine that an entry was used. The interval applies to lookups by
+     * the application's key object, which bypass Caffeine. Each report can make the reading thread do Caffeine's
+     * maintenance, so reporting every use would cost more than the rest of a cache hit.
      */
     private static final long REPORT_INTERVAL_NANOS = 10_000_000;
 
@@ -140,8 +147,9 @@ final class NearEntries<V> {
     }
 
     /**
-     * Applies both limits through Caffeine's single limit on weight. An entry weighs its size, but at least an equal
-     * share of the total, so no more than {@code maxEntries} entries fit.
+     * Creates a cache that limits both the total bytes and the number of entries, although Caffeine has only one limit,
+     * on total weight. An entry's weight is its size in bytes, but at least the byte limit divided by
+     * {@code maxEntries}. No more than {@code maxEntries} entries can therefore fit.
      */
     private static <V> Caffeine<Bytes, Entry<V>> bounded(
             Caffeine<Bytes, Entry<V>> builder, int maxEntries, long maxBytes) {

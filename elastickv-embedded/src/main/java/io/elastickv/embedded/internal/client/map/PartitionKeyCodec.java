@@ -13,10 +13,12 @@ import java.util.Objects;
  * Encodes the key of a partitioned map as the partition key in braces, followed by the sort key. The braces make the
  * partition key the hash tag.
  *
- * <p>The hash tag, which is the partition key in braces at the start of an encoded key, ends at the first closing brace
- * and must not be empty. Closing braces and percent signs in the partition key are therefore percent-encoded, and an
- * empty partition key is written as a single percent sign. Since the first closing brace always ends the partition key,
- * a search for one partition's prefix never matches the keys of another partition.
+ * <p>An encoded key starts with the partition key in braces, which is the key's hash tag. A hash tag ends at the first
+ * closing brace and must not be empty. Closing braces and percent signs in the partition key are therefore
+ * percent-encoded. An empty partition key is written as a single percent sign.
+ *
+ * <p>In an encoded key, the first closing brace always ends the partition key. A search for one partition's prefix
+ * therefore never matches the keys of another partition.
  */
 record PartitionKeyCodec<P, S>(Codec<P> partitionKeys, Codec<S> sortKeys) implements Codec<PartitionedMap.Key<P, S>> {
 

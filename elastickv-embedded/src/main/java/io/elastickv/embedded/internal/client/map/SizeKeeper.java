@@ -7,32 +7,37 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the maximum size of one map. Each node that writes to the map has its own instance. After this node writes,
- * the instance reads the map's size from the shards' counters and starts eviction if necessary. The more room the map
- * has left, the less often the size is read. Between two counts, the instance assumes that each write has added an
- * entry. The instance delays writers that add entries faster than eviction removes them. Thread-safe.
+ * Enforces the maximum size of one map. Each node that writes to the map has its own {@code SizeKeeper}. Thread-safe.
+ *
+ * <p>After this node has written, the keeper counts the map's entries by reading the shards' counters, and starts
+ * eviction if necessary. The more room the map has left, the less often the keeper counts.
+ *
+ * <p>Between two counts of the map's entries, the keeper assumes that each write has added an entry. If writers add
+ * entries faster than eviction removes entries, the keeper delays the writers.
  */
 final class SizeKeeper {
     private static final CompletableFuture<Boolean> ROOM = CompletableFuture.completedFuture(true);
 
     /**
-     * The smallest value of {@link #slack}, the number of entries by which the map may appear to exceed its maximum
-     * size before writers must wait. The map can appear larger than it is, because every write is assumed to add an
-     * entry until the entries are counted again. With less slack, even writers that only replace entries would have to
-     * wait for the next count.
+     * The minimum for {@link #slack}. The slack is the number of entries by which the map's estimated size may exceed
+     * the maximum before writers must wait.
+     *
+     * <p>Between two counts of the entries, the size estimate assumes that every write adds an entry. With too little
+     * slack, even writers that only replace entries would have to wait for the next count.
      */
     private static final long LEAST_SLACK = 1_000;
 
     /**
-     * The number of nodes that are assumed to share the map's remaining room. Once this node's writes may have filled
-     * its share of that room, the node counts the map's entries early. The rest of the room is left for other nodes,
-     * whose writes this node notices only when it counts.
+     * The assumed number of nodes that write to the map. This node claims only an equal share of the map's remaining
+     * room, and counts the entries early once its own writes may have filled that share. The rest of the room is left
+     * for other nodes, because this node notices their writes only when it counts.
      */
     private static final int WRITING_NODES = 8;
 
     /**
-     * The map's entries are counted at least this often while this node writes as many entries as the map can hold.
-     * Each count also marks the {@link WriteTimeline}, which eviction needs to compare the ages of entries.
+     * The minimum number of times that the map's entries are counted while this node writes one map's worth of entries.
+     * For a map of at most 6,400 entries, that is one count per 100 writes. Each count also records the shards'
+     * versions in the {@link WriteTimeline}, which eviction needs to compare the ages of entries.
      */
     private static final int COUNTS_PER_FILL = 64;
 

@@ -107,8 +107,9 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     }
 
     /**
-     * Waits for {@code write}, reports it to {@link #written} so that eviction can make room, and then completes with
-     * the outcome of {@code write}. A failed write is reported too, because it may have been applied.
+     * Returns a future with the outcome of {@code write} that also waits for eviction to make room. When the write has
+     * ended, this method reports the write to {@link #written}. A failed write is reported too, because the write may
+     * have been applied.
      */
     <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
         if (bound == null) {

@@ -37,7 +37,10 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
 
     private volatile boolean ended;
 
-    /** @param awaitWatch whether to wait until the watch is registered, provided that the cluster is available */
+    /**
+     * @param awaitWatch whether the constructor waits until the watch is registered. The constructor does not wait for
+     * a cluster that is unavailable.
+     */
     @SuppressWarnings("ReferenceEquality") // KeyWatch returns the same watch if subscribing will wait.
     WatchedCache(StoreMap<K, V> map, NearCacheOptions options, KeyWatch<Bytes, Bytes> changes, boolean awaitWatch) {
         this.map = map;

@@ -28,9 +28,9 @@ final class WriteTimeline {
     record Period(int mark, int shard) {}
 
     /**
-     * A mark, which records the version that each shard had reached at one time. {@code versions[i]} belongs to the
-     * shard that owns the slot range ending at {@code lastSlots[i]}. {@code number} counts the marks that were created
-     * before this one, including those that have been dropped.
+     * A record of the version that each shard had reached at one time. {@code versions[i]} is the version of the shard
+     * whose slot range ends at {@code lastSlots[i]}. {@code number} is the number of marks that were created earlier,
+     * including dropped marks.
      */
     private record Mark(long number, int[] lastSlots, long[] versions) {
         int runOf(int slot) {
@@ -82,8 +82,9 @@ final class WriteTimeline {
      * Appends a mark (a recording of the shards' versions). If there are too many marks, one is dropped, which joins
      * the time intervals before and after that mark into one interval.
      *
-     * <p>To choose the mark, the method divides the length of each possible joined interval by that interval's age, and
-     * drops the mark with the lowest result. This keeps recent intervals short and lets old intervals grow.
+     * <p>The mark to drop is chosen as follows. Dropping a mark would join two time intervals into one. For each mark,
+     * the method divides the length of that joined interval by the interval's age. The mark with the lowest quotient is
+     * dropped. Recent intervals thus stay short, and old intervals grow.
      */
     private void add(Mark newest) {
         marks.add(newest);

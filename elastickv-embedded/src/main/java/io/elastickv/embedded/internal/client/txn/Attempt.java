@@ -23,13 +23,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at an optimistic read-modify-write: reads a consistent snapshot into a {@link Draft}, and commits the
- * draft's writes on the condition that nothing it read has changed. Under contention, the attempt locks keys before it
- * reads them. {@link #close} may be called from any thread, and the other methods from one thread at a time.
+ * One attempt to run a transaction optimistically. The attempt reads a consistent snapshot into a {@link Draft}, which
+ * also collects the writes. The writes are committed only if none of the data that was read has changed. Under
+ * contention, the attempt locks each key before reading the key.
+ *
+ * <p>Any thread may call {@link #close}. The other methods must be called by one thread at a time.
  */
 final class Attempt implements AutoCloseable {
 
-    /** A shard returns larger amounts of values only when a body asks for them. */
+    /**
+     * The limit on the bytes of values that a shard returns when keys are fetched in advance. Further values are
+     * fetched only when the transaction's code reads them.
+     */
     private static final int PREFETCH_BYTES = 2 << 20;
 
     final Draft draft = new Draft();
@@ -48,14 +53,19 @@ final class Attempt implements AutoCloseable {
     private boolean sharingFailed;
     private long readNanos;
 
-    /** Whether the reads may be outdated or inconsistent, so that even a read-only draft needs a commit. */
+    /**
+     * Whether the reads may be outdated or inconsistent. If so, even a transaction without writes needs a commit,
+     * because the commit validates the reads.
+     */
     private boolean unconfirmed;
 
     private boolean closed;
 
     /**
-     * @param store completes futures on event loops, and waits for room in the node's admission
-     * @param history the earlier attempts, of which the start decides who goes first in a conflict
+     * @param store a store that completes futures on event loops, and that waits instead of failing if the node has too
+     *     many requests in flight
+     * @param history describes the earlier attempts. The start time of the first attempt decides which transaction wins
+     *     a conflict.
      * @param locking the kind of lock to take on each key that a body reads, or null to take no locks
      */
     Attempt(
@@ -77,16 +87,21 @@ final class Attempt implements AutoCloseable {
         return coordinators.nowMillis();
     }
 
-    /** Returns the time of the leader of a key's shard as far as it is known, and otherwise this node's time. */
+    /**
+     * Returns the time that the leader of a key's shard has reported. If the leader's time is unknown, returns this
+     * node's time.
+     */
     long leaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
         return reported != 0 ? reported : wallMillis() + leaderClockOffset.orElse(0);
     }
 
     /**
-     * Returns the time to assume when deciding whether an expiry time may have passed for the leader of a key's shard.
-     * If the leader has not reported its clock and this node is not expected to be the leader, any time may have
-     * passed.
+     * Returns the latest time that the leader of a key's shard may have on its clock. Callers use the result to decide
+     * whether the key may have expired.
+     *
+     * <p>If the leader is probably another node and has not reported its clock, nothing is known about that clock. The
+     * result then makes every expiry time count as possibly passed.
      */
     long latestLeaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
@@ -94,8 +109,8 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Derives the leader's clock from a key that has an expiry, because the queries of earlier cluster versions do not
-     * report that clock. Blocks at most once per attempt.
+     * Finds out the clock of a shard's leader by querying a key that has an expiry. This detour is needed because the
+     * queries of earlier cluster versions do not report the leader's clock. Blocks at most once per attempt.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
         if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
@@ -112,12 +127,18 @@ final class Attempt implements AutoCloseable {
         return locks != null;
     }
 
-    /** Returns whether a read has found a conflict. The attempt must then be repeated, whatever its bodies did. */
+    /**
+     * Returns whether a read has found a conflict. The attempt must then be repeated, whether the transaction's code
+     * returned normally or threw an exception.
+     */
     boolean isConflicted() {
         return conflicted;
     }
 
-    /** Locks the keys, if this attempt takes locks. The result is false if the attempt must give way to another. */
+    /**
+     * Locks the keys, or does nothing if this attempt takes no locks. The result is false if this attempt must abort in
+     * favor of another transaction.
+     */
     synchronized CompletableFuture<Boolean> lock(Collection<Bytes> keys, Predicate<Bytes> isOnlyRead) {
         if (locks == null || closed) {
             return CompletableFuture.completedFuture(!closed);
@@ -178,7 +199,10 @@ final class Attempt implements AutoCloseable {
         checkNotConflicted();
     }
 
-    /** Ends the attempt as a conflict, because a body that may read only committed data has reached a pending write. */
+    /**
+     * Ends the attempt as if it had found a conflict. Called when several transactions share this attempt, and a
+     * transaction that may read only committed data reads a key that an earlier transaction has written.
+     */
     void abortSharing() {
         conflicted = true;
         sharingFailed = true;
@@ -198,8 +222,9 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Blocks until keys have been added to the draft's reads. The answers are processed on the calling thread, so after
-     * an interrupt no late answer changes the draft while another body is using it.
+     * Fetches keys into the draft's snapshot, and blocks until the keys have arrived. The calling thread itself
+     * processes the answers. If that thread is interrupted, late answers are therefore never processed, and cannot
+     * change the draft while another transaction is using the draft.
      */
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
         CallbackBatcher.beforeBlocking();
@@ -216,7 +241,8 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Fetches the start of an interval within one partition. Blocks until the draft's reads contain more of it.
+     * Fetches the first entries of a key interval that lies within one partition. Blocks until the draft's snapshot
+     * covers more of the interval than before.
      *
      * @param needed the number of entries that the caller still needs
      * @throws CancellationException after a conflict
@@ -234,8 +260,9 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Locks an interval. Attempts that read from the same partition first take turns on a key that stands for the
-     * partition. Otherwise all of them would get the shared lock, and only one of them could commit its writes.
+     * Takes a shared lock on a key interval. First, the attempt locks a special key that stands for the whole
+     * partition, so that attempts on the same partition take turns. Without that step, all these attempts would get the
+     * shared lock, but only one of them could commit its writes.
      */
     private boolean lockRange(KeyInterval keys) {
         List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));
@@ -250,19 +277,25 @@ final class Attempt implements AutoCloseable {
         return closed ? CompletableFuture.completedFuture(false) : rangeLocks.lock(keys);
     }
 
-    /** Returns whether a commit is certain to validate whatever further bodies read. */
+    /**
+     * Returns whether this attempt is certain to end with a commit, which will also validate any reads that are still
+     * to come.
+     */
     boolean validatesAllReads() {
         return unconfirmed || draft.hasWrites();
     }
 
-    /** Returns whether the results of the bodies are final only after {@link #commit}. */
+    /** Returns whether the attempt needs a {@link #commit} before the results of its transactions are final. */
     boolean needsCommit() {
         return draft.hasWrites()
                 || !draft.fences.isEmpty()
                 || (unconfirmed && (!draft.readKeys.isEmpty() || draft.reads.hasUsedRanges()));
     }
 
-    /** Commits the draft. The result is false after a conflict, or if a fence is not held. */
+    /**
+     * Commits the draft's writes. The result is false after a conflict. The result is also false if the writes are
+     * conditional on a lock (a fence) that is no longer held.
+     */
     CompletableFuture<Boolean> commit() {
         return Futures.guarded(() -> {
             SlotBatches batches = draft.toBatches(this::isProbablyUnwatched);
@@ -276,14 +309,20 @@ final class Attempt implements AutoCloseable {
         });
     }
 
-    /** Asks the local replica. A wrong answer costs one conflict, after which all writes are sent. */
+    /**
+     * Guesses from the local replica whether no watch covers the key, in which case overwritten puts can be left out of
+     * the commit. A wrong guess makes the commit fail once, and the next attempt sends all writes.
+     */
     private boolean isProbablyUnwatched(Bytes key) {
         ShardStateMachine replica =
                 first && store.isActive(ClusterVersion.THIRD) ? store.localReplica(KeySlot.of(key)) : null;
         return replica != null && !replica.system().feeds.usage().isWatched();
     }
 
-    /** Returns the first of the draft's fences that is certainly not held any more. Never fails. */
+    /**
+     * Checks the locks on which the draft's writes are conditional (the fences), and returns the first fence whose lock
+     * is certainly no longer held. The future never fails.
+     */
     CompletableFuture<Optional<Fence>> firstLostFence() {
         return Fences.firstLost(store.until(deadlineNanos), draft.fences);
     }

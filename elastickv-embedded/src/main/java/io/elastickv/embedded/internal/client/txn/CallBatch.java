@@ -19,18 +19,30 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the first calls of a queue in one {@link Attempt}: locks and fetches their keys, runs the bodies one after the
- * other on a shared draft, and commits the writes together. The steps run on different threads, but never concurrently.
+ * Runs the calls at the head of a queue together in one {@link Attempt}. The batch has three steps, which run on
+ * different threads but never concurrently:
+ *
+ * <ul>
+ *   <li>Lock and fetch the keys of the calls.
+ *   <li>Run the code (the body) of each call in turn, on one shared set of uncommitted writes.
+ *   <li>Commit all writes together.
+ * </ul>
  */
 final class CallBatch {
 
-    /** The limits after which a batch takes no further calls. They bound the time that the first call waits. */
+    /**
+     * A batch takes no further calls once it has reached one of these limits. The limits bound the time that the
+     * batch's first call waits for the commit.
+     */
     static final int MAX_CALLS = 256;
 
     private static final long MAX_BYTES = 256 << 10;
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
-    /** A contended transaction shares commits only within these limits, because other bodies then wait for it. */
+    /**
+     * A transaction that has had conflicts may be committed together with other calls only if it stays within these
+     * limits. The reason is that the other calls have to wait while the transaction's code runs.
+     */
     private static final long MAX_SHARED_BODY_NANOS = 5_000_000L;
 
     private static final int MAX_LEARNED_KEYS = 64;
@@ -54,10 +66,16 @@ final class CallBatch {
     private final Attempt attempt;
     private long runningUntilNanos;
 
-    /** For a transaction that runs alone, the time that its body has taken apart from reads. */
+    /**
+     * The running time of the transaction's code, excluding the time spent on reads. Meaningful only if the batch
+     * consists of one transaction.
+     */
     private long bodyNanos;
 
-    /** The call whose body is running or about to run. Whoever clears this reference continues the batch. */
+    /**
+     * The call whose code is running or about to run. The thread that clears this reference is responsible for
+     * continuing the batch.
+     */
     private final AtomicReference<@Nullable QueuedCall<?>> running = new AtomicReference<>();
 
     CallBatch(
@@ -117,7 +135,10 @@ final class CallBatch {
                 failure -> fail(expected, failure));
     }
 
-    /** @param current the executor on which this method runs, if that is the executor of a call */
+    /**
+     * @param current the executor that is running this method, or null if that executor does not belong to one of the
+     * calls
+     */
     private void runCalls(@Nullable Executor current) {
         while (!attempt.isConflicted()) {
             QueuedCall<?> call = hasRoom() ? executor.takeNext(queue, this::mustSkip, this::isPreparedFor) : null;
@@ -161,8 +182,14 @@ final class CallBatch {
     }
 
     /**
-     * A call that arrived later can join if its keys have been fetched and the batch has about as much time. The
-     * fetched values may be older than such a call, so the call can join only a batch whose commit validates them.
+     * Returns whether a call may join this batch after the batch has started. All of these conditions must hold:
+     *
+     * <ul>
+     *   <li>The batch has already fetched the call's keys.
+     *   <li>The batch's deadline is not much earlier than the call's deadline.
+     *   <li>If the call arrived after the batch started, the batch's commit will validate all reads. The fetched values
+     *       may be older than such a call.
+     * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {
         return (call.arrival <= expected.get(expected.size() - 1).arrival || attempt.validatesAllReads())
@@ -187,8 +214,9 @@ final class CallBatch {
     }
 
     /**
-     * Abandons the batch if the call has ended while the batch is waiting for its body. The body may never return, or
-     * may still use the draft, so the other calls start again with a new draft.
+     * Reports that a call has ended, for example by a timeout. If the batch is still waiting for that call's code to
+     * return, the batch is abandoned. The code may never return, or may keep changing the batch's uncommitted writes.
+     * The other calls therefore start again in a new attempt.
      */
     void callEnded(QueuedCall<?> call) {
         if (running.compareAndSet(call, null)) {
@@ -233,7 +261,8 @@ final class CallBatch {
     }
 
     private void retryWithout(Fence lost) {
-        // Only the first call fails. A later call may have required the fence only because of that call's writes.
+        // Fail only the first call that required the lost lock. A later call may have required the lock only because it
+        // saw the first call's writes.
         calls.stream()
                 .filter(call -> call.fences().contains(lost))
                 .findFirst()
@@ -242,7 +271,8 @@ final class CallBatch {
     }
 
     private void confirm() {
-        // The locks must not hold up the eviction for which a call may wait.
+        // Release the locks before answering. A call may wait for a map's eviction next, and the locks must not block
+        // that eviction.
         attempt.close();
         if (attempt.hadToWait() || (hasLearnedKeys() && executor.hasWaitingCalls(queue))) {
             contended.waited(attempt.draft.writtenKeys(), history.id(), store.nanoTime());
@@ -263,7 +293,8 @@ final class CallBatch {
             contended.conflicted(keys, history.id(), nowNanos);
             next = history.after(attempt.draft, complete, contended.containsAny(keys, nowNanos));
         }
-        // The first attempt with locks waits in the leader's queue, so it needs no pause.
+        // The first attempt that takes locks needs no backoff pause, because the attempt waits for the locks in the
+        // leader's queue anyway.
         boolean queuesAtLeader = next.needsLocks() && !attempt.isLocking();
         retryOrShare(next, queuesAtLeader ? 0 : store.scheduler().backoffNanos(history.conflicts()));
     }
@@ -274,7 +305,8 @@ final class CallBatch {
                 && next.mustLock()
                 && calls.size() == 1
                 && bodyNanos < MAX_SHARED_BODY_NANOS
-                // Transactions that only read a common key would needlessly wait for each other in one queue.
+                // Share a queue only if the transaction writes every key that it reads. Transactions that merely read
+                // the same key need not wait for each other.
                 && keys.containsAll(next.readKeys())
                 && keys.size() <= MAX_LEARNED_KEYS
                 && !attempt.draft.reads.hasUsedRanges();
@@ -301,7 +333,8 @@ final class CallBatch {
         } else {
             affected.forEach(call -> call.fail(failure));
         }
-        // The keys that earlier bodies have used may be the cause of the failure, and later calls may not need them.
+        // Retry without fetching the keys that the failed calls used. Those keys may have caused the failure, and the
+        // remaining calls may not need them.
         retry(history.withoutKeys(), 0);
     }
 }

@@ -27,12 +27,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the transactions and functions of a node (ADR 0047). Calls that have declared a common key wait in one
- * {@link CallQueue}, run in the order of their arrival, and share commits instead of invalidating each other's reads.
- * Calls without a common key run independently, so a slow body delays only the calls that need its keys.
+ * Runs the transactions and functions of a node (ADR 0047). A call can declare in advance which keys it uses.
  *
- * <p>Every commit validates what was read, so the results are correct on any node and beside any other writer.
- * Thread-safe.
+ * <p>Calls that declare a common key wait in one {@link CallQueue} and run in arrival order. Several such calls are
+ * committed together, so they do not invalidate each other's reads.
+ *
+ * <p>Calls that declare no common key run independently. A slow call therefore delays only the calls that need the same
+ * keys.
+ *
+ * <p>Every commit checks that the data that was read is still unchanged. The results are therefore correct no matter
+ * which node runs a call, and no matter who else writes the same keys. Thread-safe.
  */
 public final class CallExecutor {
 
@@ -44,7 +48,10 @@ public final class CallExecutor {
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    /** The size of the writes that are being committed, or are waiting for room in the node's admission. */
+    /**
+     * The total size of the writes that are being committed. Includes the commits that wait because the node has too
+     * many requests in flight.
+     */
     private final AtomicLong committingBytes = new AtomicLong();
 
     private final LongAdder completedCalls = new LongAdder();
@@ -84,7 +91,8 @@ public final class CallExecutor {
     }
 
     /**
-     * Runs a body until one run has taken effect. The call shares commits with other calls on the same keys.
+     * Runs a transaction's code, and runs the code again after each conflict until one run takes effect. The writes may
+     * be committed together with those of other calls on the same keys.
      *
      * @param caller supplies the timeout
      * @param threads runs the body
@@ -137,7 +145,10 @@ public final class CallExecutor {
                 new QueuedCall<>(QueuedCall.Kind.SHARED, List.of(record.key), record::trim, threads, caller, false), 0);
     }
 
-    /** Queues a call that fails at its deadline even if its body is still running. */
+    /**
+     * Queues a call and starts a timer. The timer fails the call at the deadline, even if the call's code is still
+     * running.
+     */
     <T extends @Nullable Object> CompletableFuture<T> submitWithTimer(QueuedCall<T> call, int argumentBytes) {
         if (!call.blocking && pendingBytes.get() > MemoryLimits.HERE.forwardedBytes()) {
             return CompletableFuture.failedFuture(tooManyCalls());
@@ -170,8 +181,11 @@ public final class CallExecutor {
     }
 
     /**
-     * Commits the attempt of some calls. A commit waits for room in the node's admission. The waiting writes of
-     * asynchronous calls could fill the heap, so beyond a limit those calls are refused like other asynchronous writes.
+     * Commits the attempt in which the given calls have run. If the node has too many requests in flight, the commit
+     * waits.
+     *
+     * <p>The writes of waiting asynchronous calls could fill the heap. Once these writes exceed a limit, asynchronous
+     * calls are therefore rejected, like any other asynchronous write on an overloaded node.
      */
     CompletableFuture<Boolean> commit(Attempt attempt, List<QueuedCall<?>> calls) {
         long bytes = attempt.draft.bytes();
@@ -190,7 +204,8 @@ public final class CallExecutor {
             onEnd.run();
             remove(call);
             CallBatch batch = call.batch;
-            // A body that never returns keeps its batch's calls in memory, and must not keep later batches as well.
+            // Clear the reference to avoid a leak. Application code that never returns keeps the calls of its batch
+            // reachable. Through this field, those calls would keep later batches reachable too.
             call.batch = null;
             if (batch != null) {
                 batch.callEnded(call);
@@ -202,8 +217,9 @@ public final class CallExecutor {
     }
 
     /**
-     * Moves a transaction that has run alone into the shared queue of the keys that it has used, so that contended
-     * transactions share commits too.
+     * Moves a transaction that has had conflicts into the queue of the keys that the transaction used. So far the
+     * transaction ran alone, because it declared no keys. In the queue, the transaction can be committed together with
+     * its competitors.
      */
     void share(QueuedCall<?> call, List<Bytes> keys) {
         Runnable start;
@@ -221,7 +237,10 @@ public final class CallExecutor {
         start.run();
     }
 
-    /** Adds a call to its queue. The result starts a batch if necessary, and must be run without the lock. */
+    /**
+     * Adds a call to its queue. Returns an action that starts a batch if necessary. The caller must run that action
+     * after releasing this object's lock.
+     */
     private synchronized Runnable enqueue(QueuedCall<?> call) {
         CallQueue existing = queues.mergeQueuesOf(claimedKeys(call));
         CallQueue queue = existing != null ? existing : new CallQueue(newHistory());
@@ -308,7 +327,8 @@ public final class CallExecutor {
     }
 
     /**
-     * Removes and returns the first call that is not skipped. Returns null if there is none or it is not acceptable.
+     * Takes the next call for a batch from the queue. The method finds the first call that is not to be skipped, and
+     * removes and returns that call if it is acceptable. Otherwise the result is null.
      */
     synchronized @Nullable QueuedCall<?> takeNext(
             CallQueue queue, Predicate<QueuedCall<?>> skipped, Predicate<QueuedCall<?>> acceptable) {
@@ -331,7 +351,10 @@ public final class CallExecutor {
         queue.current().singleCalls = calls;
     }
 
-    /** Answers the calls of a batch, and starts the next batch at once or after a {@link Gathering}. */
+    /**
+     * Answers the calls of a batch and starts the next batch. The next batch may first wait briefly for more calls (see
+     * {@link Gathering}).
+     */
     void batchSucceeded(CallBatch batch, List<QueuedCall<?>> calls, long batchNanos) {
         Gathering gathering;
         synchronized (this) {

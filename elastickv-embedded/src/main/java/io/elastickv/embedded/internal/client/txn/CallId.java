@@ -8,8 +8,9 @@ import java.time.Duration;
 /**
  * Identifies a function call that its node may send more than once.
  *
- * <p>The calling node assigns each call to a channel of the slot of the call's first key. Each channel has one
- * {@link ResultRecord}. Channels are reused, so the number of records does not grow with the number of calls.
+ * <p>The calling node assigns each call to a numbered <em>channel</em> in the slot of the call's first key. Each
+ * channel has one {@link ResultRecord}, which stores the results of the channel's calls. Later calls reuse the
+ * channels, so the number of records does not grow with the number of calls.
  *
  * @param caller a random number that identifies the calling node until it restarts
  * @param sequence a number that grows with each call of the caller

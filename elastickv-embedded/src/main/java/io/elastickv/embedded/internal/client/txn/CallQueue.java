@@ -7,8 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The waiting calls that are connected through their declared keys, in the order of their arrival. A queue runs one
- * {@link CallBatch} at a time. Guarded by the lock of the {@link CallExecutor}.
+ * A queue of waiting calls, in arrival order. Two calls are in the same queue if they have declared a common key, or
+ * are linked by a chain of such calls. A queue runs one {@link CallBatch} at a time. Guarded by the lock of the
+ * {@link CallExecutor}.
  */
 final class CallQueue {
 
@@ -29,10 +30,16 @@ final class CallQueue {
 
     private @Nullable Gathering gathering;
 
-    /** The number of batches after which the queue does not wait, because its callers did not return last time. */
+    /**
+     * The number of upcoming batches that start without waiting for more calls. The count is set when such a wait was
+     * futile, because the callers sent no further calls.
+     */
     private int batchesWithoutGathering;
 
-    /** The next value of {@link #batchesWithoutGathering}, which grows while waiting remains futile. */
+    /**
+     * The value to which {@link #batchesWithoutGathering} is set after the next futile wait for more calls. The value
+     * grows with each futile wait in a row.
+     */
     private int nextPause;
 
     private @Nullable CallQueue mergedInto;
@@ -69,7 +76,10 @@ final class CallQueue {
         return this;
     }
 
-    /** Begins to wait for the callers of a finished batch. Returns null if waiting is unlikely to be worthwhile. */
+    /**
+     * Begins a short wait for the callers of a finished batch to send their next calls. Returns null if waiting is
+     * unlikely to be worthwhile.
+     */
     @Nullable
     Gathering beginGathering(Collection<Bytes> keys, int answeredCalls) {
         if (batchesWithoutGathering > 0) {
@@ -84,7 +94,10 @@ final class CallQueue {
         return gathering;
     }
 
-    /** Counts a new call, and returns the gathering that the call has completed, if any. */
+    /**
+     * Counts a new call. If the queue was waiting for more calls and now has enough, returns the {@link Gathering} that
+     * has ended. Otherwise returns null.
+     */
     @Nullable
     Gathering callArrived() {
         return gathering != null && ++gathering.arrivedCalls == gathering.answeredCalls ? gathering : null;

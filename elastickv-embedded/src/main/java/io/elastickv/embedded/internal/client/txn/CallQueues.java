@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallQueues {
 
-    /** The queue that serves a key, and the number of reasons for keeping the key in that queue. */
+    /** The queue to which a key is assigned, and a reference count that keeps the assignment alive. */
     private static final class KeyUse {
         final CallQueue queue;
         int uses;
@@ -41,7 +41,10 @@ final class CallQueues {
         return merged;
     }
 
-    /** Assigns the unused keys to the queue, and keeps all the keys assigned until {@link #release} is called. */
+    /**
+     * Assigns to the queue each of the keys that has no queue yet. All the given keys keep their queue until
+     * {@link #release} is called.
+     */
     void retain(Collection<Bytes> keys, CallQueue queue) {
         for (Bytes key : keys) {
             keysInUse.computeIfAbsent(key, any -> new KeyUse(queue)).uses++;

@@ -6,14 +6,18 @@ import io.elastickv.api.Bytes;
  * The outcome of a function call.
  *
  * @param value the function's result, or the error message in UTF-8 if the call was rejected
- * @param recorded whether the outcome was stored with the commit, so that no other copy of the call can take effect
+ * @param recorded whether the outcome was stored as part of the commit, so that a retry of the call cannot take effect
+ *     a second time
  */
 public record CallResult(Status status, Bytes value, boolean recorded) {
 
-    /** The size of the largest value that is stored for a repeated call. */
+    /** The maximum size of a result that is stored so that a retry of the call can return the result. */
     public static final int MAX_STORED_BYTES = 16 << 10;
 
-    /** The total size of the values that are stored for the calls of one channel. */
+    /**
+     * The maximum total size of the results that are stored for one channel, which is a group of calls that share a
+     * record (see {@link CallId}).
+     */
     public static final int MAX_STORED_BYTES_PER_CHANNEL = 64 << 10;
 
     /** The ways in which a call can end. The order of the constants is part of the stored format. */
@@ -21,7 +25,7 @@ public record CallResult(Status status, Bytes value, boolean recorded) {
         RETURNED,
         /** The function threw an exception, or exceeded a limit. */
         REJECTED,
-        /** An earlier copy of the call has ended, but its result is no longer stored. */
+        /** The call is a retry. An earlier attempt has ended, but the result of that attempt is no longer stored. */
         FORGOTTEN
     }
 }

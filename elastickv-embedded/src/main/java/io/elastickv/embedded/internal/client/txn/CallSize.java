@@ -28,7 +28,10 @@ final class CallSize {
 
     private int slot = NO_SLOT;
 
-    /** @param declaredKeys if these keys are all in one slot, a body that stays there has the limits of a batch */
+    /**
+     * @param declaredKeys the keys that the caller has declared. If these keys and all keys that the transaction uses
+     * are in one slot, the limits of a batch apply instead of those of a transaction.
+     */
     CallSize(List<Bytes> declaredKeys) {
         this.declaredKeys = declaredKeys;
     }

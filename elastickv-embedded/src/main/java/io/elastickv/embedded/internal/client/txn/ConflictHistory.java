@@ -6,8 +6,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * What the failed attempts of a transaction, or of a queue of calls, have found out. The history decides whether the
- * next attempt takes locks, and which keys it locks and fetches in advance. Immutable.
+ * The information gained from the failed attempts of a transaction, or of a queue of calls. The history decides whether
+ * the next attempt takes locks. The history also selects the keys that the next attempt locks and fetches in advance.
+ * Immutable.
  *
  * @param id identifies the series of attempts
  * @param beganMillis the start of the first attempt
@@ -33,14 +34,16 @@ record ConflictHistory(
     /**
      * Returns the history after another failed attempt.
      *
-     * @param complete whether all bodies ran to their end, so that the draft shows which keys they write
+     * @param complete whether the code of all calls ran to its end, so that the draft contains all keys that the calls
+     *     write
      * @param contended whether other transactions have recently had conflicts on the same keys
      */
     ConflictHistory after(Draft draft, boolean complete, boolean contended) {
         Set<Bytes> read = new LinkedHashSet<>(draft.readKeys);
         Set<Bytes> written = new LinkedHashSet<>(draft.writtenKeys());
         if (!complete) {
-            // An interrupted body might have written any key that it read, except keys that it only read last time.
+            // The transaction's code was cut short, so its writes are not all known. Assume that the code writes every
+            // key that it has read, unless the previous attempt showed that the key is only read.
             read.stream().filter(key -> !isOnlyRead(key)).forEach(written::add);
             if (readKeys.size() + writtenKeys.size() <= 2 * Transaction.MAX_KEYS) {
                 read.addAll(readKeys);

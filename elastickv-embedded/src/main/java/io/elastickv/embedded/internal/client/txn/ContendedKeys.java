@@ -22,7 +22,11 @@ final class ContendedKeys {
     /** The latest conflict for each hash code of a key, the oldest first. Hash codes keep the memory use small. */
     private final Map<Integer, Conflict> conflicts = new LinkedHashMap<>();
 
-    /** Records that an attempt has failed. A key becomes contended when a second series of attempts fails on it. */
+    /**
+     * Records that an attempt has failed with a conflict on the keys. {@code series} identifies the transaction or
+     * queue to which the attempt belongs. A key counts as contended once attempts of two different series have failed
+     * on the key.
+     */
     synchronized void conflicted(Collection<Bytes> keys, long series, long nowNanos) {
         removeOld(nowNanos);
         for (Bytes key : keys) {

@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Coordinates one attempt of a transaction: its commit, and the locks that the attempt may take before. Those locks
- * only keep writers away. The commit still checks its requirements, so a lost lock costs at most a retry. Only one
- * thread at a time may use an instance.
+ * Coordinates one attempt of a transaction: takes the attempt's locks, if any, and runs the commit. Only one thread at
+ * a time may use an instance.
+ *
+ * <p>The locks serve only to keep other writers away. The commit still checks that the data that was read is unchanged,
+ * so a lost lock costs at most a retry.
  */
 public final class Coordinator {
 
@@ -57,7 +59,10 @@ public final class Coordinator {
         return new TwoPhaseCommit(node.running, store, id, parts, perShard, deadlineNanos);
     }
 
-    /** Creates intents that only lock keys and are never committed. Uses the commands of cluster version 2. */
+    /**
+     * Creates a two-phase commit that is only prepared and never committed. Its prepared parts (intents) serve as locks
+     * on the keys. Uses the commands of cluster version 2.
+     */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;
         return newPart(batches.parts(), false);
@@ -66,9 +71,9 @@ public final class Coordinator {
     /**
      * Applies all steps atomically if all requirements are met. The future completes on an event loop.
      *
-     * @return a {@link CommandResult.BatchDone} with the results of the primary slot's steps; or
-     *     {@link CommandResult.Blocked} or {@link TransactionResult.Decided} if the attempt had to give way to another
-     *     transaction or was aborted, in which case nothing was changed
+     * @return normally a {@link CommandResult.BatchDone} with the results of the steps in the primary slot, which is
+     *     the slot that records the commit. If the attempt had to yield to another transaction or was aborted, nothing
+     *     was changed. The result is then {@link CommandResult.Blocked} or {@link TransactionResult.Decided}.
      */
     public CompletableFuture<CommandResult> commit(SlotBatches batches) {
         List<Part> parts = batches.parts();

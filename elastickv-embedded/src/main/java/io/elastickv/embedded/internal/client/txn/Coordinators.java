@@ -18,7 +18,9 @@ public final class Coordinators {
     /** The maximum time from the start of a commit to its decision. The record of an abort is kept for this long. */
     static final long COMMIT_WINDOW_MILLIS = 60_000;
 
-    /** The time that a closing node gives its commits to end normally before it aborts them. */
+    /**
+     * How long a closing node waits for running commits to end normally. After this time, the node aborts the commits.
+     */
     private static final Duration CLOSE_GRACE = Duration.ofMillis(250);
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
@@ -28,7 +30,7 @@ public final class Coordinators {
     private final LongSupplier wallMillis;
     private final Map<Object, Supplier<CompletableFuture<?>>> closeActions = new LinkedHashMap<>();
 
-    /** The largest amount by which a shard's log time was seen to be ahead of this node's clock. */
+    /** The largest amount by which the latest timestamp in a shard's log was seen to be ahead of this node's clock. */
     private final AtomicLong aheadMillis = new AtomicLong();
 
     public Coordinators(LongSupplier wallMillis) {
@@ -42,7 +44,8 @@ public final class Coordinators {
     /**
      * Begins one attempt of a transaction.
      *
-     * @param store the store that determines whether the commit waits for room in the node's admission or is refused
+     * @param store the store for the commit. If the node has too many requests in flight, the store's setting decides
+     *     whether the commit waits or is rejected.
      * @param beganMillis the start time of the transaction's first attempt; the older transaction wins a conflict
      */
     public Coordinator begin(Store store, long beganMillis, long deadlineNanos) {

@@ -22,10 +22,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The uncommitted state of one attempt: the keys that its calls have read, and the writes of the calls that have
- * finished. Each call sees the writes of the calls before it. Unless a key is known to have no watch, each call's
- * writes are committed as separate steps, so that watches see each change. Only one thread at a time may use an
- * instance.
+ * The uncommitted state of one transaction attempt. Several calls can run in turn on one draft, and each call sees the
+ * writes of the calls before it. The draft holds the keys that the calls have read and the writes of the finished
+ * calls. Only one thread at a time may use an instance.
+ *
+ * <p>If several calls write the same key, each write is committed as a separate step, so that watches see every change.
+ * Overwritten writes can be left out only if the key is known to have no watch.
  */
 final class Draft {
 
@@ -35,8 +37,9 @@ final class Draft {
     /**
      * The state of a key after an uncommitted write.
      *
-     * @param value the new value, or null if the key is deleted; meaningless if the write {@link #keepsStoredValue}
-     * @param version the stored version if only the expiry has changed so far, and otherwise 0
+     * @param value the new value, or null if the key is deleted. This component is meaningless if
+     *     {@link #keepsStoredValue} returns true.
+     * @param version the key's stored version if the uncommitted writes have changed only the key's expiry; otherwise 0
      * @param onlyExpiry whether this write leaves the value unchanged
      */
     record Write(@Nullable Bytes value, ExpiryChange expiry, long version, boolean onlyExpiry) {
@@ -71,10 +74,16 @@ final class Draft {
     private final Map<Bytes, Write> latestWrites = new LinkedHashMap<>();
     private final List<Command.Step> steps = new ArrayList<>();
 
-    /** No watch sees a system entry, so only its last write is committed. */
+    /**
+     * The latest write of each internal (system) key. Watches never see these keys, so the earlier writes need not be
+     * committed.
+     */
     private final Map<Bytes, Write> systemWrites = new LinkedHashMap<>();
 
-    /** Follows all writes, including those of the running call, once a call has read a range. */
+    /**
+     * The view that range reads use, or null until a call has read a range. The view is updated with every write,
+     * including the writes of the running call.
+     */
     @Nullable
     RangeOverlay overlay;
 
@@ -109,8 +118,9 @@ final class Draft {
     }
 
     /**
-     * Returns whether a write may already have expired when it is committed. Only the shard's log decides that, so a
-     * further call could not be told whether the key exists. Such a call must wait for the next draft.
+     * Returns whether the draft contains a write whose expiry time may have passed by the time of the commit. Whether
+     * the key has expired is decided only when the shard applies the commit. Until then, a further call could not be
+     * told whether the key exists, so further calls must wait for the next draft.
      */
     boolean hasImminentExpiry() {
         return hasImminentExpiry;
@@ -126,10 +136,11 @@ final class Draft {
     }
 
     /**
-     * Returns the writes, on the conditions that the reads are still valid and the fences are still held.
+     * Returns the batches that commit the draft's writes. The batches apply only if the data that was read is
+     * unchanged, and if the locks that the calls require (the fences) are still held.
      *
-     * @param isProbablyUnwatched selects the keys for which a put may be left out if the next write replaces it. The
-     *     commit then also requires that no watch selects the key.
+     * @param isProbablyUnwatched selects the keys that probably have no watch. For such a key, a put is left out if the
+     *     key's next write is another put. To be safe, the commit then also checks that the key has no watch.
      */
     SlotBatches toBatches(Predicate<Bytes> isProbablyUnwatched) {
         SlotBatches batches = new SlotBatches();
@@ -143,7 +154,11 @@ final class Draft {
         return batches;
     }
 
-    /** A later put does not depend on an earlier put, because a pending expiry that it keeps was copied into it. */
+    /**
+     * Returns the steps without the puts that the next put of the same key overwrites. Leaving out the earlier put is
+     * safe even if the later put keeps the key's expiry, because the earlier put's expiry was copied into the later
+     * put.
+     */
     private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
         if (steps.size() == latestWrites.size()) {
             return steps;

@@ -325,7 +325,10 @@ final class DraftTransaction implements Transaction {
         draft.fences.addAll(fences);
     }
 
-    /** After the commit, waits for eviction from the bounded maps to which the body has added entries. */
+    /**
+     * Waits until eviction has made room in each size-limited map to which the transaction has added entries. Called
+     * after the commit.
+     */
     CompletableFuture<?> awaitEviction(Store store) {
         return Futures.all(putsByMap.entrySet().stream()
                 .map(puts -> puts.getKey().written(store, puts.getValue(), deadlineNanos)));

@@ -4,10 +4,12 @@ import io.elastickv.api.Bytes;
 import java.util.Collection;
 
 /**
- * A short wait between two batches of a queue. Callers often send their next call as soon as they have an answer. If
- * the next batch started at once, those calls would just miss it, and each batch would serve only half of the callers.
- * The wait ends when as many calls have arrived as were answered, or after the duration of the previous batch. Guarded
- * by the lock of the {@link CallExecutor}.
+ * A short wait for more calls between two batches of a queue. Callers often send their next call as soon as they have
+ * an answer. If the next batch started at once, those calls would just miss the batch, and each batch would serve only
+ * half of the callers.
+ *
+ * <p>The wait ends when as many new calls have arrived as the previous batch answered. The wait lasts at most as long
+ * as the previous batch took. Guarded by the lock of the {@link CallExecutor}.
  */
 final class Gathering {
 
@@ -15,7 +17,10 @@ final class Gathering {
 
     final CallQueue queue;
 
-    /** The keys of the answered calls. They stay assigned to the queue, so that the callers' next calls find it. */
+    /**
+     * The keys of the calls that the previous batch answered. The keys stay assigned to the queue during the wait, so
+     * that the callers' next calls join the same queue.
+     */
     final Collection<Bytes> keys;
 
     final int answeredCalls;

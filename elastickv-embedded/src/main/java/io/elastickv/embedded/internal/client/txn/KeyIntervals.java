@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /**
  * A set of keys, stored as intervals that neither overlap nor touch. Every interval that is passed in must have an
- * upper bound, as the intervals within a partition do.
+ * upper bound. An interval within one partition always has such a bound.
  */
 final class KeyIntervals {
     private final NavigableMap<byte[], KeyInterval> byStart = new TreeMap<>(KeyInterval.order(false));
@@ -19,7 +19,7 @@ final class KeyIntervals {
         return Objects.requireNonNull(keys.to());
     }
 
-    /** Returns what remains of {@code keys} after its start, which is {@code head}, has been read. */
+    /** Returns the rest of the interval {@code keys} after its first part, {@code head}, has been read. */
     static KeyInterval following(KeyInterval keys, KeyInterval head, boolean reverse) {
         return reverse ? keys.before(head.from()) : keys.atLeast(end(head));
     }
@@ -58,7 +58,10 @@ final class KeyIntervals {
         return candidate != null && candidate.getValue().contains(key);
     }
 
-    /** Returns the longest start of {@code keys} that this set contains. The result may be empty. */
+    /**
+     * Returns the longest initial part of the interval {@code keys} that lies entirely in this set. The result may be
+     * empty.
+     */
     KeyInterval containedHead(KeyInterval keys, boolean reverse) {
         Map.Entry<byte[], KeyInterval> candidate =
                 reverse ? byStart.lowerEntry(end(keys)) : byStart.floorEntry(keys.from());
@@ -68,7 +71,10 @@ final class KeyIntervals {
                 : keys.intersect(candidate.getValue());
     }
 
-    /** Returns the longest start of {@code keys} that this set lacks. The set must lack the first key. */
+    /**
+     * Returns the longest initial part of the interval {@code keys} that lies entirely outside this set. The interval's
+     * first key must be outside the set.
+     */
     KeyInterval missingHead(KeyInterval keys, boolean reverse) {
         Map.Entry<byte[], KeyInterval> next =
                 reverse ? byStart.lowerEntry(end(keys)) : byStart.higherEntry(keys.from());

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * The locks that one attempt of a transaction takes before it reads. The locks only keep writers away. Reads and the
  * commit still validate the keys, so a lost lock costs at most a retry.
  *
- * <p>The locks live in the memory of the shards' leaders and lapse after less than two seconds (ADR 0042). While
- * cluster version 2 is active, they are intents instead. Calls of {@link #lock} must not overlap.
+ * <p>The locks are kept in the memory of the shards' leaders and expire after less than two seconds (ADR 0042). While
+ * cluster version 2 is active, the keys are instead locked by preparing a two-phase commit that is never committed.
+ * Calls of {@link #lock} must not overlap.
  */
 final class KeyLocks implements AutoCloseable {
 
@@ -69,8 +70,11 @@ final class KeyLocks implements AutoCloseable {
     }
 
     /**
-     * Locks keys until the attempt commits or {@link #close} is called. The first call waits for its turn in one shard
-     * after the other. A later call may be unable to wait without the risk of a deadlock.
+     * Locks keys until the attempt commits or {@link #close} is called.
+     *
+     * <p>The attempt's first call of this method visits the shards one after another, and waits in each shard until the
+     * keys are free. A later call may have to give up instead of waiting, because the attempt already holds locks and
+     * waiting could cause a deadlock.
      *
      * @param isOnlyRead selects the keys that are locked for {@link Purpose#READ}
      * @return a future that completes on an event loop, with false if the attempt must yield to another transaction

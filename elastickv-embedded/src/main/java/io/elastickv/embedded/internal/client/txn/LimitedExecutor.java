@@ -6,8 +6,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs at most a given number of transaction bodies at a time on another executor. Repeated runs go before first runs,
- * because a repeated attempt may hold locks for which other attempts are waiting. Thread-safe.
+ * Runs the code of transactions on another executor, and limits how many transactions run at a time. A retry goes
+ * before a first run, because a retry may hold locks for which other transactions are waiting. Thread-safe.
  */
 final class LimitedExecutor {
 
@@ -31,7 +31,10 @@ final class LimitedExecutor {
             start(task);
         }
 
-        /** Releases the memory of a task that is no longer needed. The running tasks might never end. */
+        /**
+         * Removes the waiting task, which is no longer needed, to release its memory. The task could otherwise stay in
+         * the queue forever, because the running tasks might never end.
+         */
         void discardWaitingTask() {
             synchronized (LimitedExecutor.this) {
                 firstRuns.remove(this);

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads keys without their values before cluster version 3 is active. Those versions can only describe one key per
- * query, so the results do not belong to one point in time.
+ * Reads the metadata of keys, without their values, while cluster version 3 is not active yet. Earlier cluster versions
+ * need a separate query for each key, so the results are not a consistent snapshot.
  */
 final class MetadataReads {
 

@@ -23,8 +23,9 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * Sends the commands of a transaction to the shards that own its slots. Slots are grouped by this node's route table,
- * which may be out of date. A shard rejects a group that it does not own completely, and the group is then divided.
+ * Sends the commands of a transaction to the shards that own the transaction's slots. The slots are grouped by shard
+ * according to this node's route table, which may be out of date. If a shard does not own all slots of a group, the
+ * shard rejects the command. The group is then divided and sent again.
  */
 final class Participants {
     /** The maximum size of a group of several parts, which is well below the size limit of a command. */
@@ -98,7 +99,7 @@ final class Participants {
         return store.write(command.slot(), command, Router.ALWAYS_ADMITTED);
     }
 
-    /** Applies or discards the intents of a transaction in the given slots. */
+    /** Applies or discards the writes that a transaction has prepared in the given slots. */
     static CompletableFuture<List<CommandResult>> finish(
             Store store, TransactionId id, List<Integer> slots, boolean commit) {
         if (!store.isActive(ClusterVersion.THIRD)) {
@@ -111,7 +112,10 @@ final class Participants {
                 group -> send(store, new TransactionCommand.FinishSlots(id, group, commit)));
     }
 
-    /** Aborts a transaction unless it has committed, and returns whether it has committed. */
+    /**
+     * Returns whether a transaction has committed. If the transaction has not committed, this method aborts the
+     * transaction.
+     */
     static CompletableFuture<Boolean> abortUnlessCommitted(Store store, TransactionId id) {
         return send(store, new TransactionCommand.Resolve(id, true))
                 .thenApply(result -> ((TransactionResult.Decided) result).committed());

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a transaction body or a function, from its arrival until its answer. The body may run several times.
- * Thread-safe.
+ * One call of a transaction or a function, from the call's arrival until the answer. The application's code (the body)
+ * may run several times for one call. Thread-safe.
  */
 final class QueuedCall<T extends @Nullable Object> {
 
@@ -42,7 +42,10 @@ final class QueuedCall<T extends @Nullable Object> {
     final long deadlineNanos;
     final long timeoutNanos;
 
-    /** Whether a thread waits for the answer. The threads limit the number of such calls, so they are never refused. */
+    /**
+     * Whether a thread is blocked waiting for the answer. A busy node never rejects such a call, because the number of
+     * threads already limits the number of these calls.
+     */
     final boolean blocking;
 
     /** The keys that the caller has declared, which determine the limits of the call. */
@@ -95,14 +98,20 @@ final class QueuedCall<T extends @Nullable Object> {
     }
 
     /**
-     * Returns whether the call shares commits although its caller has not declared any keys. Every run of such a call
-     * must read only committed data, so the call shares a batch only with calls that write other keys.
+     * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
+     * declared no keys.
+     *
+     * <p>A call without declared keys must read only committed data, in every run. The call can therefore be batched
+     * only with calls that write other keys.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();
     }
 
-    /** Returns whether a batch of this duration would end in time. A commit that runs out of time ends as unknown. */
+    /**
+     * Returns whether a batch that takes {@code batchNanos} would end before this call's deadline. The check matters
+     * because a commit that times out has an unknown outcome.
+     */
     boolean hasTimeFor(long batchNanos, long nowNanos) {
         return deadlineNanos - nowNanos > Math.min(timeoutNanos / 2, timeoutNanos / 10 + 2 * batchNanos);
     }
@@ -130,7 +139,10 @@ final class QueuedCall<T extends @Nullable Object> {
         Futures.consume(run.transaction.awaitEviction(store), done -> deliver.run(), failure -> deliver.run());
     }
 
-    /** Returns what is known about a call that was cancelled because its caller's thread was interrupted. */
+    /**
+     * Returns the outcome of the call, as far as the outcome is known. Used after an interrupt of the caller's thread
+     * has cancelled the call.
+     */
     synchronized CompletableFuture<T> outcomeAfterInterrupt() {
         CompletableFuture<T> outcome = confirmed;
         return outcome != null
@@ -156,7 +168,8 @@ final class QueuedCall<T extends @Nullable Object> {
     }
 
     /**
-     * Notes that the call will run again. A call that has ended keeps its state, because its commit may be in doubt.
+     * Records that the commit was not applied and that the call will run again. If the call has already ended, the call
+     * stays marked as committing, because the outcome of its commit may be unknown.
      */
     synchronized void commitRefused() {
         committing &= answer.isDone();

@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The shared locks that an attempt takes on ranges before it reads them, so that frequent writes to a range cannot
- * starve the transaction. The commit still validates the ranges, so a lost lock costs at most a retry. Not thread-safe.
+ * The shared locks that a transaction attempt takes on key ranges before reading the ranges. The locks prevent frequent
+ * writes to a range from starving the transaction. The commit still validates the ranges, so a lost lock costs at most
+ * a retry. Not thread-safe.
  */
 final class RangeLocks implements AutoCloseable {
 
@@ -23,7 +24,10 @@ final class RangeLocks implements AutoCloseable {
         this.coordinator = coordinator;
     }
 
-    /** Locks an interval within one partition. The result is false if the attempt must give way to another. */
+    /**
+     * Locks a key interval within one partition. The result is false if this attempt must abort in favor of another
+     * transaction.
+     */
     CompletableFuture<Boolean> lock(KeyInterval keys) {
         if (KeyIntervals.following(keys, locked.containedHead(keys, false), false)
                 .isEmpty()) {

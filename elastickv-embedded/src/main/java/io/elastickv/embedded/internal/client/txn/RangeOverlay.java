@@ -55,8 +55,9 @@ final class RangeOverlay {
     }
 
     /**
-     * Returns the first entries of an interval within one partition. The commit will validate the interval up to the
-     * last returned entry, or the whole interval if it has fewer than {@code limit} entries.
+     * Returns the first {@code limit} entries of a key interval within one partition. The commit will check that the
+     * interval is unchanged up to the last returned entry. If the interval has fewer than {@code limit} entries, the
+     * commit checks the whole interval.
      *
      * @return the entries; an entry has no value if it stems from an uncommitted write
      */

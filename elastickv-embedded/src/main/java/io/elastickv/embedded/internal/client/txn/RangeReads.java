@@ -19,9 +19,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ranges that a transaction has read in one slot. The class distinguishes the keys that were <em>fetched</em> from
- * the keys that were <em>used</em> for a result. The commit validates only the used keys. The other keys were read
- * ahead, and are discarded without a conflict if they change.
+ * The key ranges that a transaction has read in one slot. Reads fetch ahead, so only some of the <em>fetched</em> keys
+ * have been <em>used</em> for a result. The commit validates only the used keys. If an unused key changes, the data
+ * that was fetched ahead is discarded, and there is no conflict.
  */
 final class RangeReads implements RecordedRead {
 
@@ -34,7 +34,10 @@ final class RangeReads implements RecordedRead {
 
     final int slot;
 
-    /** A key of the slot, which selects the slot in a requirement. */
+    /**
+     * Any key of the slot. Each condition of a commit names a key, and for a condition on a range that key only
+     * identifies the slot.
+     */
     private final byte[] slotKey;
 
     private final NavigableMap<byte[], StoredValue> entries = new TreeMap<>(KeyInterval.order(false));
@@ -46,7 +49,8 @@ final class RangeReads implements RecordedRead {
     private KeyIntervals fetched = new KeyIntervals();
 
     /**
-     * The part of the latest page that the caller is waiting for. It is never discarded, so every read makes progress.
+     * The part of the latest page that the caller is waiting for. Unused data may be discarded when it changes, but
+     * this part is always kept, so that every read makes progress.
      */
     private @Nullable KeyInterval awaited;
 
@@ -69,7 +73,10 @@ final class RangeReads implements RecordedRead {
         return Arrays.copyOf(keys.from(), ReservedKeys.hashTagEnd(keys.from()));
     }
 
-    /** Returns the longest start of {@code keys} that has been fetched. The result may be empty. */
+    /**
+     * Returns the longest initial part of the interval {@code keys} that has been fetched completely. The result may be
+     * empty.
+     */
     KeyInterval fetchedHead(KeyInterval keys, boolean reverse) {
         return fetched.containedHead(keys, reverse);
     }
@@ -83,8 +90,8 @@ final class RangeReads implements RecordedRead {
     }
 
     /**
-     * Returns the stored entries of a fetched interval, in the order in which they are read. The caller removes an
-     * entry that the draft has overwritten, so that later reads need not skip the entry again.
+     * Returns the stored entries of a fetched interval, in reading order. If the transaction has overwritten an entry,
+     * the caller removes the entry through the iterator, so that later reads need not skip the entry again.
      */
     Iterator<Map.Entry<byte[], StoredValue>> visibleEntries(KeyInterval keys, boolean reverse) {
         return KeyIntervals.slice(visible, keys, reverse).entrySet().iterator();
@@ -111,7 +118,10 @@ final class RangeReads implements RecordedRead {
         return entries.get(key);
     }
 
-    /** Returns the query for the start of {@code keys}, which must not have been fetched. */
+    /**
+     * Returns the query for the first entries of the interval {@code keys}. The beginning of the interval must not have
+     * been fetched yet.
+     */
     RangeQuery.Page nextPage(KeyInterval keys, boolean reverse, int needed) {
         neededEntries = Math.min(needed, RangeQuery.Page.MAX_ENTRIES);
         int limit = Math.max(neededEntries, readAhead);

@@ -38,12 +38,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and ranges that an attempt has read. All of them had these values at one point in time, the time of the
- * <em>snapshot</em> (ADR 0044).
+ * The keys and ranges that a transaction attempt has read. Together, the reads form a consistent <em>snapshot</em>:
+ * there is one point in time at which all the keys had the values that were read (ADR 0044).
  *
- * <p>A key that has not changed since before that time joins the snapshot with one request. Any other read moves the
- * snapshot forward to the time of the read. The other shards must then confirm, in a second round of queries, that the
- * earlier reads have stayed valid until after the new time.
+ * <p>If a newly read key has not changed since before the time of the snapshot, one request is enough to add the key.
+ *
+ * <p>If a newly read key may have changed since the time of the snapshot, that time moves forward to the time of the
+ * new read. A second set of queries then asks the other shards to confirm that the earlier reads were still valid after
+ * the new time.
  *
  * <p>Only one operation at a time may use an instance. After an operation has reported a conflict, the instance must
  * not be used any more.
@@ -52,14 +54,20 @@ final class ReadSet {
 
     static final int ALL_VALUES = Integer.MAX_VALUE;
 
-    /** The number of rounds after which a snapshot that cannot be confirmed counts as a conflict. */
+    /**
+     * The maximum number of times that the shards are asked to confirm the snapshot. If the snapshot is still
+     * unconfirmed after that, the read counts as a conflict.
+     */
     private static final int MAX_CONFIRMING_ROUNDS = 8;
 
     private final Map<Bytes, RecordedRead.OfKey> keys = new HashMap<>();
     private final Map<Integer, RangeReads> rangesBySlot = new LinkedHashMap<>();
     private final NavigableMap<Integer, ShardReads> shardsByFirstSlot = new TreeMap<>();
 
-    /** Whether the snapshot has moved, and some shards have yet to confirm it. A failed read can leave this state. */
+    /**
+     * Whether the time of the snapshot has moved forward, and some shards have yet to confirm that the earlier reads
+     * are still valid. The flag can stay set after a failed read.
+     */
     private boolean confirming;
 
     /** The source of further reads after {@link #readUnconfirmed}, until a read needs the regular queries. */
@@ -127,7 +135,7 @@ final class ReadSet {
         return rangesBySlot.computeIfAbsent(KeySlot.of(interval.from()), slot -> new RangeReads(slot, interval));
     }
 
-    /** Returns the longest start of an interval that belongs to the snapshot. The result may be empty. */
+    /** Returns the longest initial part of an interval that the snapshot covers completely. The result may be empty. */
     KeyInterval containedHead(KeyInterval interval, boolean reverse) {
         return confirming
                 ? interval.before(interval.from())
@@ -154,8 +162,8 @@ final class ReadSet {
     }
 
     /**
-     * Extends the start of an interval that belongs to the snapshot. The result is false if the reads are no longer a
-     * consistent snapshot.
+     * Reads the next page of an interval, so that the snapshot covers a longer initial part of the interval. The result
+     * is false if the reads are no longer a consistent snapshot.
      *
      * @param needed the number of entries that the caller still needs
      */
@@ -164,16 +172,19 @@ final class ReadSet {
         boolean missing = ranges.fetchedHead(interval, reverse).isEmpty();
         RangeQuery.Page page = missing ? ranges.nextPage(interval, reverse, needed) : null;
         Fetch fetch = new Fetch(store, ALL_VALUES, page);
-        // A plain range query waits until the third version is active, and otherwise fails with the proper message.
+        // Use a plain range query. That query waits for cluster version 3, and fails with a suitable message if the
+        // version does not become active.
         return page == null || store.isActive(ClusterVersion.THIRD)
                 ? fetch.nextRound()
                 : store.readRange(page, RangePage.class).thenCompose(active -> fetch.nextRound());
     }
 
     /**
-     * Makes the first read, for keys whose values are too large to fetch together before the third version is active.
-     * The keys are read twice, and the result is false if they differ. A key can change and change back between the two
-     * reads, so the commit must still validate them.
+     * Makes the transaction's first read, and fetches only the metadata of the keys. Used before cluster version 3 is
+     * active, if the values are too large to fetch together.
+     *
+     * <p>The metadata is read twice, and the result is false if the two reads differ. A key can change and change back
+     * between the two reads, so the commit must still validate the keys.
      */
     CompletableFuture<Boolean> readMetadata(Store store, List<Bytes> wanted) {
         long deadlineNanos = store.deadlineNanos();
@@ -192,8 +203,9 @@ final class ReadSet {
     }
 
     /**
-     * Tries to add keys to an unconfirmed snapshot on the calling thread, without a request. If the result is false,
-     * the caller must use {@link #read}.
+     * Tries to read further keys directly from the local replica, on the calling thread and without a request. This
+     * works only if the snapshot came from {@link #readUnconfirmed}. If the result is false, the caller must use
+     * {@link #read}.
      */
     boolean tryReadLocally(Store store, List<Bytes> wanted, long clockMillis) {
         LocalSlot source = local;
@@ -275,7 +287,10 @@ final class ReadSet {
         shard.add(read);
     }
 
-    /** Returns the group of slots that contains a slot. A new group gets the free slots of the slot's shard. */
+    /**
+     * Returns the object that tracks the reads in the shard of a slot, and creates the object if necessary. A new
+     * object covers those slots of the shard that no other such object covers yet.
+     */
     private ShardReads shardOf(Store store, int slot) {
         Map.Entry<Integer, ShardReads> below = shardsByFirstSlot.floorEntry(slot);
         int firstFree = below == null ? 0 : below.getValue().lastSlot() + 1;
@@ -298,7 +313,8 @@ final class ReadSet {
     /** Adds the conditions that the given keys, and all ranges on which a result depends, have not changed. */
     void requireUnchanged(Collection<Bytes> usedKeys, SlotBatches batches) {
         for (Bytes key : usedKeys) {
-            // A key that was taken from a range has no condition of its own.
+            // A key that was read as part of a range needs no separate condition, because the condition on the range
+            // covers the key.
             RecordedRead.OfKey read = keys.get(key);
             if (read != null) {
                 batches.require(read.key, RecordedRead.OfKey.conditionFor(read.value));
@@ -385,7 +401,8 @@ final class ReadSet {
         /** Processes the answers of a round, and returns false after a conflict. */
         private boolean accept(List<ShardReads.Request> requests, List<TransactionAnswer> answers) {
             shardsByFirstSlot.values().forEach(ShardReads::beginRound);
-            // These shards have returned something that is known to be valid only at the time of their answers.
+            // The shards that have returned data which may be newer than the snapshot. That data is known to be valid
+            // only at the time of the shard's answer.
             Set<ShardReads> newer = new LinkedHashSet<>();
             for (int i = 0; i < requests.size(); i++) {
                 ShardReads.Request request = requests.get(i);

@@ -18,10 +18,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Completes the transactions whose coordinators have stopped sending heartbeats, and those that block other requests
- * for too long. The leader of the primary slot finishes a committed transaction. The leader of a shard with intents
- * aborts an undecided transaction in its primary slot, and then finishes the shard's own intents. Resolving a live
- * transaction is safe and costs that transaction one attempt.
+ * Completes two-phase commits on behalf of their coordinators. A transaction is resolved if its coordinator has stopped
+ * sending heartbeats, or if the transaction has blocked other requests for too long.
+ *
+ * <p>A transaction's outcome is recorded in one slot, the primary slot. The shard leaders resolve a transaction as
+ * follows:
+ *
+ * <ul>
+ *   <li>If the transaction has committed, the leader of the primary slot finishes the transaction.
+ *   <li>If the transaction is undecided, the leader of a shard with prepared writes records an abort in the primary
+ *       slot. That leader then discards the prepared writes in its own shard.
+ * </ul>
+ *
+ * <p>Resolving a transaction whose coordinator is still alive is safe. The transaction loses only one attempt.
  */
 public final class Resolver {
     /** The interval at which {@link #pass} should be called. */
@@ -75,7 +84,10 @@ public final class Resolver {
         }
     }
 
-    /** Sends an empty heartbeat through the shard's log. In cluster version 2 there are no heartbeats to wait for. */
+    /**
+     * Sends an empty heartbeat through the shard's log. Once that probe has been applied, all earlier heartbeats have
+     * been applied too. Cluster version 2 has no heartbeats, so in that version the probe ends at once.
+     */
     private void probe(List<PreparedTransactions.Prepared> suspects, long startNanos) {
         CompletableFuture<?> applied = store.isActive(ClusterVersion.THIRD)
                 ? Participants.send(

@@ -17,9 +17,12 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The system entry that holds the latest results of one channel of function calls (see {@link CallId}). A result is
- * committed together with the function's writes. A repeated call finds the result there and does not run again. Two
- * concurrent copies of a call both read and write the entry, so only one of them can commit.
+ * The internal entry that stores the latest results for one channel, which is a group of function calls (see
+ * {@link CallId}). The entry ensures that a call takes effect only once, even if the call is sent again.
+ *
+ * <p>A function's result is written to this entry in the same commit as the function's writes. A later retry finds the
+ * result and does not run the function again. If a retry runs concurrently with the original call, both read and write
+ * the entry, so only one of the two can commit.
  *
  * <pre>
  * format u8 = 1 | ended below | count | for each result: sequence | status u8 | bytes
@@ -31,7 +34,10 @@ final class ResultRecord {
     private static final List<CallResult.Status> STATUSES = List.of(CallResult.Status.values());
     private static final CallResult FORGOTTEN = new CallResult(CallResult.Status.FORGOTTEN, Bytes.empty(), true);
 
-    /** Far longer than a call is repeated, so that a result survives even if all clocks jump ahead by an hour. */
+    /**
+     * How long a stored result is kept. The lifetime is far longer than the time in which a call may be retried, so
+     * that the result survives even if all clocks jump ahead by an hour.
+     */
     private static final ExpiryChange LIFETIME =
             new ExpiryChange.After(Duration.ofHours(2).toMillis());
 
@@ -69,7 +75,10 @@ final class ResultRecord {
         this.key = UnsafeBytes.wrap(ReservedKeys.system(ReservedKeys.FUNCTION_RESULTS, slot, name));
     }
 
-    /** Returns the stored result of the call if there is one. Otherwise runs the body and stores its result. */
+    /**
+     * Returns the call's result. If a result is already stored for the call, the body does not run. Otherwise this
+     * method runs the body and stores the result.
+     */
     CallResult runOnce(DraftTransaction transaction, Function<Transaction, Bytes> body) {
         Contents before = read(transaction);
         CallResult known = id.sequence() < before.endedBelow ? FORGOTTEN : before.results.get(id.sequence());
@@ -77,7 +86,8 @@ final class ResultRecord {
             return known;
         }
         CallResult result = run(transaction, body);
-        // A repeated call is recorded even without writes, because the first copy may still run later and write.
+        // A call without writes normally needs no stored result. A retry always stores its result, because the original
+        // call may still run later and write.
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }
@@ -85,7 +95,10 @@ final class ResultRecord {
         return result;
     }
 
-    /** Removes the results of the calls that have ended. The entry still keeps late copies of them from running. */
+    /**
+     * Removes the results of the calls that have ended. The entry itself remains, and still prevents a delayed
+     * duplicate of an ended call from running.
+     */
     boolean trim(DraftTransaction transaction) {
         Contents before = read(transaction);
         Contents after = withoutEndedCalls(before);

@@ -14,13 +14,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The commits of a node that may have intents. Periodically sends one heartbeat to each shard in which a commit has
- * been running for a while or has left a commit record to delete. An idle node runs no timer. Thread-safe.
+ * Tracks this node's two-phase commits that may have prepared writes in some shards. An idle node runs no timer.
+ * Thread-safe.
+ *
+ * <p>This class periodically sends one heartbeat to each shard that needs one. A shard needs a heartbeat if a commit
+ * has been running there for a while. A shard also needs one if a finished commit has left a commit record there, which
+ * the heartbeat deletes.
  */
 final class RunningCommits {
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** An older commit is past its deadline, so its locks are no longer worth keeping. */
+    /**
+     * The maximum age of a commit for which heartbeats are sent. An older commit has passed its deadline, so there is
+     * no point in keeping its locks alive.
+     */
     private static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(Coordinators.COMMIT_WINDOW_MILLIS);
 
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(2);
@@ -94,7 +101,10 @@ final class RunningCommits {
         });
     }
 
-    /** Sends the heartbeats that are due. If a heartbeat is lost, the resolver deletes its commit records later. */
+    /**
+     * Sends the heartbeats that are due. A heartbeat also lists commit records that the shard can delete. If the
+     * heartbeat is lost, the {@link Resolver} deletes those records later.
+     */
     CompletableFuture<?> sendHeartbeats(Store store) {
         List<TransactionCommand> heartbeats = new ArrayList<>();
         for (List<Report> ofShard : Participants.byShard(store, takeReports(store), Report::slot)) {

@@ -20,11 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a transaction in consecutive slots that belong to one shard, and what is known about their validity.
+ * The reads that a transaction has made in consecutive slots of one shard. The class also tracks up to which version of
+ * the shard each read is known to be valid.
  *
- * <p>Each answer of the shard lists the keys that have changed since the previous answer. A read that is not on the
- * list is still valid. A read that may be on the list becomes <em>doubtful</em>, and a later query checks that read
- * alone.
+ * <p>Each answer of the shard lists short hashes of the keys that have changed since the previous answer. A read whose
+ * hash is not on the list is still valid. A read whose hash is on the list may have changed, and is called
+ * <em>doubtful</em>. A later query checks each doubtful read individually.
  */
 final class ShardReads {
 
@@ -41,13 +42,22 @@ final class ShardReads {
     final int firstSlot;
     private int lastSlot;
 
-    /** The reads by fingerprint. The ranges of a slot have the fingerprint of the whole slot. */
+    /**
+     * The reads by fingerprint, which is a number made of a key's slot and a short hash of the key. Range reads use the
+     * special fingerprint that stands for the whole slot.
+     */
     private final NavigableMap<Integer, List<RecordedRead>> reads = new TreeMap<>();
 
-    /** The doubtful reads, each with the last version at which the read is known to have been valid. */
+    /**
+     * The reads whose data may have changed. Each read is mapped to the last version at which the read is known to have
+     * been valid.
+     */
     private final Map<RecordedRead, Long> doubtful = new LinkedHashMap<>();
 
-    /** The version of the latest answer. All reads that are not doubtful were valid at this version. */
+    /**
+     * The shard's version in the latest answer. Except for the reads in {@link #doubtful}, all reads were valid at this
+     * version.
+     */
     private long version = NO_VERSION;
 
     /** The value of {@link #version} before the current round of queries. */
@@ -56,7 +66,10 @@ final class ShardReads {
     /** A version that the shard had reached at or before the time of the snapshot. */
     private long versionBeforeSnapshot = NO_VERSION;
 
-    /** A version that the shard had at or after the time of the snapshot, or the maximum if none is known yet. */
+    /**
+     * A version that the shard had at the time of the snapshot or later. {@link Long#MAX_VALUE} if no such version is
+     * known yet.
+     */
     private long versionAfterSnapshot = Long.MAX_VALUE;
 
     /** The time of the shard's leader in the latest answer, or 0 if it is unknown. */
@@ -88,7 +101,10 @@ final class ShardReads {
         return reads.values().stream().flatMap(List::stream);
     }
 
-    /** Adds a read that the latest answer contained, or registers the page that the answer has added to a read. */
+    /**
+     * Registers data from the shard's latest answer. The data is either a new read, or a further page of an existing
+     * range read.
+     */
     void add(RecordedRead read) {
         List<RecordedRead> same = reads.computeIfAbsent(fingerprint(read), absent -> new ArrayList<>(1));
         if (!same.contains(read)) {
@@ -103,7 +119,10 @@ final class ShardReads {
         }
     }
 
-    /** Returns whether a key that has not changed after the given version had the same state in the snapshot. */
+    /**
+     * Returns whether the shard had already reached {@code changeVersion} at the time of the snapshot. If so, a key
+     * that has not changed after that version is consistent with the snapshot.
+     */
     boolean precedesSnapshot(long changeVersion) {
         return changeVersion <= versionBeforeSnapshot;
     }
@@ -120,9 +139,10 @@ final class ShardReads {
     }
 
     /**
-     * Moves the snapshot to a time in the round that has just ended.
+     * Moves the time of the snapshot forward, to a moment during the set of parallel queries that has just ended.
      *
-     * @param answeredBefore whether the shard's answer in this round precedes the new time or coincides with it
+     * @param answeredBefore whether this shard answered the latest queries before or exactly at the new time of the
+     *     snapshot
      * @param answeredAt whether the new time is the time of the shard's answer
      */
     void moveSnapshot(boolean answeredBefore, boolean answeredAt) {
@@ -133,8 +153,9 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming whether the snapshot has moved, so that the query must check all doubtful reads; otherwise the
-     *     query checks them only if that is cheap, in case the query itself moves the snapshot
+     * @param confirming whether the time of the snapshot has moved forward. If so, the query must check all reads that
+     *     may have changed. If not, the query checks those reads only when the check is cheap. That precaution helps if
+     *     this query itself moves the snapshot.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;
@@ -227,8 +248,9 @@ final class ShardReads {
     }
 
     /**
-     * Moves the slots after {@code slot} to a new instance, because another shard owns them now. The versions remain
-     * meaningful, because the versions of a slot keep growing when the slot changes its shard.
+     * Moves the reads in the slots after {@code slot} to a new instance, because another shard owns those slots now.
+     * The recorded versions stay usable, because a slot's version numbers keep growing when the slot moves to another
+     * shard.
      */
     ShardReads splitAfter(int slot) {
         ShardReads upper = new ShardReads(slot + 1, lastSlot);

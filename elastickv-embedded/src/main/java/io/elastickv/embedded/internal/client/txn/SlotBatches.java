@@ -15,10 +15,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The requirements and steps of a transaction, grouped by slot. The slot that is named first is the primary slot.
+ * The conditions and steps of a transaction, grouped by slot. The first slot that is added becomes the primary slot,
+ * which records whether the transaction has committed.
  *
- * <p>A key may have several steps, which run in order. Outside the primary slot, puts and deletes must be unconditional
- * and there must be no increments, because a restore may have to apply these steps without the versions of the keys.
+ * <p>A key may have several steps, which run in order.
+ *
+ * <p>In every slot except the primary slot, puts and deletes must be unconditional, and increments are not allowed. The
+ * reason is that a restore from a backup may have to apply these steps without knowing the versions of the keys.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();

@@ -30,8 +30,10 @@ final class SlotObservations {
     }
 
     /**
-     * Converts an answer, and drops the values that the caller does not want to keep in memory. The answer does not
-     * reveal when a key expired or got another expiry, so no key counts as unchanged.
+     * Converts an answer of cluster version 2, and drops the values that the caller does not want to keep in memory.
+     *
+     * <p>A version 2 answer does not reveal when a key expired or when its expiry was changed. The result therefore
+     * never claims that a key has been unchanged since an earlier version.
      */
     private static Found asValues(Observed answer, int maxValueBytes) {
         List<KeyState> values = new ArrayList<>();

@@ -29,9 +29,11 @@ public interface TransactionalMap<K, V> extends DistributedMap<K, V> {
 
     /**
      * Reports writes that may have added entries, so that a map with a size limit can evict old entries. The returned
-     * future completes with true when there is enough room for further writes. If half of the time until
-     * {@code deadlineNanos} passes first, the future completes with false, so that the caller can still meet its
-     * deadline. The future completes on the same executor as the futures of the store {@code by}.
+     * future completes on the same executor as the futures of the store {@code by}.
+     *
+     * <p>The future completes with true when the map has enough room for further writes. The wait takes at most half of
+     * the time until {@code deadlineNanos}, so that the caller can still meet its deadline. If that time runs out, the
+     * future completes with false.
      */
     CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos);
 }

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 /** Implements the store's transactions, snapshots and fenced batches on the {@link CallExecutor}. Thread-safe. */
 public final class Transactions implements Store.AcrossSlots {
 
-    /** A body blocks its thread while it reads, so this limits the threads of asynchronous transactions. */
+    /**
+     * The maximum number of asynchronous transactions that run at a time. A transaction blocks a thread during each
+     * read, so this constant limits the number of threads.
+     */
     private static final int MAX_RUNNING_BODIES = 64;
 
     private final Coordinators coordinators;
@@ -67,7 +70,10 @@ public final class Transactions implements Store.AcrossSlots {
         return runBlocking(store, declared.isEmpty() ? QueuedCall.Kind.ALONE : QueuedCall.Kind.SHARED, declared, body);
     }
 
-    /** Runs the body on the calling thread. A call that runs alone needs no timer, because each step has a deadline. */
+    /**
+     * Runs a transaction's code on the calling thread. The transaction does not queue behind other calls, and each of
+     * its requests has a deadline. No timer is therefore needed to enforce the timeout.
+     */
     private <T extends @Nullable Object> T runBlocking(
             Store store, QueuedCall.Kind kind, List<Bytes> keys, Function<Transaction, T> body) {
         Function<Transaction, T> wrapped = BodyFailure.wrap(body);

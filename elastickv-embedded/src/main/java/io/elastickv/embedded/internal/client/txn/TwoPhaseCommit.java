@@ -20,9 +20,17 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 
 /**
- * One attempt to commit a transaction (ADR 0031). All shards except the shard of the primary slot prepare. That shard
- * then checks its requirements, applies its writes and records the decision in one command. Finally the prepared shards
- * finish. If this node fails in between, the {@link Resolver} completes the work.
+ * One attempt to commit a transaction (ADR 0031). One slot of the transaction, the primary slot, records the decision.
+ * The commit has three steps:
+ *
+ * <ul>
+ *   <li>Every shard except the shard of the primary slot prepares its part.
+ *   <li>With a single command, the shard of the primary slot checks its conditions, applies its writes and records the
+ *       decision.
+ *   <li>The prepared shards apply or discard their writes.
+ * </ul>
+ *
+ * <p>If this node fails in the middle of a commit, the {@link Resolver} completes the work.
  *
  * <p>While cluster version 2 is active, each command covers one slot instead of one shard.
  */
@@ -30,7 +38,10 @@ public final class TwoPhaseCommit {
     /** The timeout for releasing locks in the background, which does not depend on the caller's deadline. */
     static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
 
-    /** An intent is stored as one entry, so the intent must stay below the size limit of a value. */
+    /**
+     * The maximum size of the conditions and writes that are prepared in one slot (an intent). An intent is stored as
+     * one entry, so the intent must stay below the size limit of a value.
+     */
     private static final int MAX_INTENT_BYTES = 12 << 20;
 
     private final RunningCommits running;
@@ -79,7 +90,10 @@ public final class TwoPhaseCommit {
         return List.copyOf(prepared);
     }
 
-    /** Commits. Returns the result of the primary slot, or the result of a command that did not prepare. */
+    /**
+     * Runs the commit. Returns the result from the primary slot, which records the decision. If a shard refuses to
+     * prepare, returns that shard's result instead.
+     */
     CompletableFuture<CommandResult> run() {
         List<List<Part>> groups = group(parts);
         // A commit of version 2 always stores a commit record, which has to be deleted afterwards.
@@ -107,7 +121,10 @@ public final class TwoPhaseCommit {
         return admitted(() -> prepareAndDecide(groups).thenCompose(this::conclude));
     }
 
-    /** Counts the work as one operation in the node's admission, however many commands the work needs. */
+    /**
+     * Runs the work so that it counts as one operation toward the node's limit on requests in flight, however many
+     * commands the work sends.
+     */
     private <T> CompletableFuture<T> admitted(Supplier<CompletableFuture<T>> work) {
         long bytes = parts.stream().mapToLong(ByteWriter::sizeOf).sum();
         return inTime().reserve((int) Math.min(bytes, Integer.MAX_VALUE))
@@ -125,7 +142,10 @@ public final class TwoPhaseCommit {
                         refusal.isPresent() ? CompletableFuture.completedFuture(refusal.get()) : decide(groups.get(0)));
     }
 
-    /** Prepares all parts as locks, which last until {@link #abort}. Returns the result of a refusal, if any. */
+    /**
+     * Prepares all parts only in order to lock their keys. The locks last until {@link #abort}. If a shard refuses to
+     * prepare, the result is that shard's answer.
+     */
     CompletableFuture<Optional<CommandResult>> prepare() {
         return admitted(() -> prepare(group(parts)));
     }
@@ -184,8 +204,9 @@ public final class TwoPhaseCommit {
     }
 
     /**
-     * Waits for the prepared slots to finish, so that scans and weak reads that follow the commit find its writes. The
-     * outcome does not depend on these slots.
+     * Tells the prepared slots to apply or discard their writes, and waits for their answers. The outcome of the commit
+     * is already decided. The wait only ensures that a scan or a non-linearizable read directly after the commit sees
+     * the writes.
      */
     private CompletableFuture<CommandResult> conclude(CommandResult result) {
         boolean committed = isApplied(result);
@@ -199,12 +220,17 @@ public final class TwoPhaseCommit {
         });
     }
 
-    /** Discards the intents. Must be called only if no commit command has been or will be applied. */
+    /**
+     * Discards the prepared writes. The caller must be sure that no commit command has been applied or will be applied.
+     */
     CompletableFuture<List<CommandResult>> abort() {
         return finishInBackground(false);
     }
 
-    /** Aborts the transaction unless it has committed, and finishes the intents. May be called at any time. */
+    /**
+     * Aborts the transaction unless it has committed. Then applies or discards the prepared writes, depending on the
+     * outcome. May be called at any time.
+     */
     CompletableFuture<List<CommandResult>> resolve() {
         return Participants.abortUnlessCommitted(store.withTimeout(CLEANUP_TIMEOUT), id)
                 .whenComplete((committed, failure) -> {

@@ -1,6 +1,7 @@
 /**
  * Runs transactions and functions. {@link io.elastickv.embedded.internal.client.txn.CallExecutor} queues the calls and
- * runs their bodies on a draft (ADR 0047), and the coordinator commits the draft (ADR 0031).
+ * runs the application's code, whose reads and writes are collected in a draft (ADR 0047). A coordinator then commits
+ * the draft (ADR 0031).
  *
  * <p>Large because the executor, the draft, the read set and the commit share mutable state that must stay
  * package-private.

@@ -42,16 +42,23 @@ public final class ChangePolls {
     static final long RETRY_NANOS = 100_000_000L;
 
     /**
-     * The timeout of a poll. A shard delays its response for up to a second while it waits for changes, so polls cannot
-     * use the application's request timeout, which may be shorter.
+     * The timeout of a poll. A shard delays its response for up to a second while waiting for changes. The
+     * application's request timeout may be shorter than that delay, so polls need their own timeout.
      */
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * The callbacks of a subscriber that waits for a poll. The subscriber is notified once, when there are new changes,
-     * when its cursor is too old, or when the node shuts down.
+     * The callbacks of a subscriber that waits for a poll. The subscriber is notified only once, at the first of these
+     * events:
      *
-     * @param lag learns in the meantime whether the shard has no changes or does not answer
+     * <ul>
+     *   <li>New changes have arrived.
+     *   <li>The subscriber's cursor is too old.
+     *   <li>The node shuts down.
+     * </ul>
+     *
+     * @param lag tracks how far the subscriber is behind. While the subscriber waits, this object is told when the
+     *     shard has no changes and when the shard does not answer.
      */
     record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end, WatchLag.Range lag) {}
 

@@ -29,17 +29,20 @@ final class ChangeStream<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
     /**
-     * The time after which a watch cancels its long polls (requests that wait for changes) and starts one new poll for
-     * each current shard. When a shard splits, its poll is replaced by two polls, but when shards merge, their polls
-     * stay separate. Without this periodic restart, the number of polls would only grow.
+     * The interval at which a watch replaces all its long polls (requests that wait for changes) with one new poll per
+     * shard.
+     *
+     * <p>When a shard splits, the shard's poll becomes two polls. When shards merge, their polls stay separate. Without
+     * the periodic restart, the number of polls would only grow.
      */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * The number of times that a watch's long polls (requests that wait for changes) may be divided before they are all
-     * replaced by one poll per shard, without waiting for {@link #REGROUP_NANOS}. A poll is divided in two when some of
-     * the slots that it covers move to another shard. A shard merge moves slots in many steps, so it divides polls many
-     * times.
+     * The number of poll divisions after which a watch restarts with one long poll per shard, without waiting for
+     * {@link #REGROUP_NANOS}.
+     *
+     * <p>A long poll waits for changes in a range of slots. When some of those slots move to another shard, the poll is
+     * divided in two. A shard merge moves slots in many steps, and therefore causes many divisions.
      */
     private static final int REGROUP_DIVISIONS = 8;
 
@@ -205,10 +208,11 @@ final class ChangeStream<K, V> {
     }
 
     /**
-     * Returns the cursor to attach to an event, from which a subscriber can resume the watch. During a reset, the
-     * subscriber discards its data (the RESET event) and receives all current entries again (until the SYNCED event).
-     * Its data is incomplete in between, so this method then returns an empty cursor. Resuming from an empty cursor
-     * starts another reset.
+     * Returns the cursor to attach to an event, from which a subscriber can resume the watch.
+     *
+     * <p>During a reset, the result is an empty cursor, and resuming from an empty cursor starts another reset. The
+     * reason is that the subscriber's data is incomplete during a reset. The subscriber discards its data at the RESET
+     * event, and has all current entries again only at the SYNCED event.
      */
     private Cursor eventCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
@@ -246,8 +250,9 @@ final class ChangeStream<K, V> {
                 // not received yet, move the cursor forward to that position. The subscriber misses nothing, because
                 // the entries are read afterwards and include the skipped changes.
                 //
-                // Leave out the slots just after the one that is being read. For those, a node of the previous release
-                // may reuse a list of keys that it made before "later", which would lack the keys created since.
+                // Do not move the cursor for the slots directly after the slot that is being read. A node of the
+                // previous release may have listed the keys of those slots in advance, before the position "later". Its
+                // list would lack the keys created since.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(
@@ -278,7 +283,10 @@ final class ChangeStream<K, V> {
         }
     }
 
-    /** Repeats a request until it succeeds or its {@link #generation} is replaced. */
+    /**
+     * Repeats a request until the request succeeds. Stops early if the request has become obsolete, which a new
+     * {@link #generation} signals.
+     */
     private <T> void retry(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
         Object requested = generation;
         Futures.consume(call.get(), result -> submit(requested, () -> then.accept(result)), failure -> {

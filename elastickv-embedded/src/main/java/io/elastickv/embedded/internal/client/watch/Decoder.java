@@ -9,9 +9,12 @@ public interface Decoder<K, V> {
     Decoder<Bytes, Bytes> RAW = raw(true);
 
     /**
-     * Returns keys and values unchanged, like {@link #RAW}. The two differ after a reset, the event that tells a
-     * subscriber to discard its copy of the data: {@code RAW} then delivers all current entries, and this decoder
-     * delivers none. Caches use this decoder, because they only evict the keys that changed and need no values.
+     * The decoder for caches, which only evict the keys that changed and need no values. Like {@link #RAW}, this
+     * decoder returns keys and values unchanged.
+     *
+     * <p>The difference from {@code RAW} shows after a reset, the event that tells a subscriber to discard its copy of
+     * the data. With {@code RAW}, the subscriber then receives all current entries. With this decoder, the subscriber
+     * receives no entries.
      */
     Decoder<Bytes, Bytes> INVALIDATIONS = raw(false);
 

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Delivery<T> implements Flow.Subscription {
     /**
-     * A sequence of events. Each event is created from an element of {@code sources} only when it is delivered. The
-     * action {@code then} fetches more events. It runs only after the last event has been delivered, so a slow
-     * subscriber slows down the fetching.
+     * A sequence of events to deliver. Each element of {@code sources} is converted to an event just before the
+     * delivery. After the last event has been delivered, the action {@code then} fetches more events. A slow subscriber
+     * therefore slows down the fetching.
      */
     private record Batch<S, T>(Iterator<S> sources, Function<S, T> event, Runnable then) {
         T next() {

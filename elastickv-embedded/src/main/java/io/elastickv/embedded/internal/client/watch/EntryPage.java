@@ -48,9 +48,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a page reader to use instead of this one. The new reader discards the keys that were listed in
-         * advance for {@code firstSlot} and all higher slots, and scans those slots again. It therefore also finds keys
-         * that were created in those slots between the earlier scan and this call.
+         * Returns a replacement for this page reader that forgets the keys which were listed in advance. The
+         * replacement scans {@code firstSlot} and all higher slots again. The new scan also finds the keys that were
+         * created in those slots since the earlier scan.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          * @param random chooses the ID of the new scan
@@ -122,8 +122,9 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot after {@code slot} at which a scan is certain to list the keys anew. During a rolling
-     * upgrade, a node of the previous release may answer the scan. Such a node lists the keys of
+     * Returns the first slot after {@code slot} for which a scan is certain to build a fresh list of keys.
+     *
+     * <p>During a rolling upgrade, a node of the previous release may answer the scan. Such a node lists the keys of
      * {@link #SLOTS_LISTED_TOGETHER} slots at once, and reuses that list for later pages.
      */
     static int nextRelistableSlot(int slot) {
@@ -131,8 +132,8 @@ public record EntryPage(
     }
 
     /**
-     * Returns a reader for the first page of those entries of a map whose keys start with {@code prefix}. Each page
-     * comes from a single shard. If the prefix contains a whole hash tag, only the slot of that tag is read.
+     * Returns a reader for the first page of a map's entries whose keys start with {@code prefix}. Each page comes from
+     * a single shard. If the prefix contains a complete hash tag, only the slot of that tag is read.
      */
     public static Source ofMap(byte[] prefix, SlotQuery.Entries.Detail detail) {
         int slot = KeySlot.of(prefix);

@@ -155,9 +155,11 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     }
 
     /**
-     * Returns a watch that does not wait for an unavailable cluster when a subscriber starts. If this node knows a
-     * leader for every shard of the watched keys, the result is this watch. Otherwise the result is a watch that first
-     * delivers a RESET event and then, once the cluster is available, the current values of the watched keys.
+     * Returns a watch that does not wait for an unavailable cluster when a subscriber starts.
+     *
+     * <p>If this node knows a leader for every shard of the watched keys, the result is this watch. Otherwise the
+     * result is a watch that first delivers a RESET event. Once the cluster is available, that watch delivers the
+     * current values of the watched keys.
      */
     public Watch<K, V> withoutWaitingForCluster() {
         return polls.isServing(keys) ? this : withState();
@@ -175,10 +177,11 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     /**
      * Returns the cursor for a subscriber that wants all changes from the time of its subscription.
      *
-     * <p>While the cluster is unavailable, the watch cannot be registered and could miss writes. This method waits for
-     * up to one request timeout, because the cluster may be just about to form. If the cluster is still unavailable
-     * then, the returned cursor makes the subscriber start with a RESET event, followed by the current values of the
-     * watched keys.
+     * <p>A watch cannot be registered while the cluster is unavailable, and an unregistered watch could miss writes.
+     * The cluster may be just about to form, so this method waits for up to one request timeout.
+     *
+     * <p>If the cluster stays unavailable, the returned cursor makes the subscriber start with a RESET event. The
+     * current values of the watched keys follow that event.
      *
      * <p>Once a wait has timed out, later subscribers in the same outage do not wait. Otherwise an application with
      * many listeners would be delayed once for each listener.

@@ -20,7 +20,8 @@ final class ListenerSubscriber<K, V> implements Flow.Subscriber<Change<K, V>> {
 
     /**
      * @param listenerErrors receives the exceptions of the listener; if null, an exception ends the subscription
-     * @param onEnd receives the failure that ended the subscription, and the event if the listener failed on one
+     * @param onEnd receives the failure that ended the subscription. If the listener threw the exception, also receives
+     *     the event that was being delivered.
      */
     ListenerSubscriber(
             Consumer<? super Change<K, V>> listener,

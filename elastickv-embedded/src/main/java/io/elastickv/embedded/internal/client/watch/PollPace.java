@@ -11,8 +11,11 @@ import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 final class PollPace {
 
     /**
-     * A watch is busy once its responses within {@link #WINDOW_NANOS} have had this many changes, not counting the
-     * first change of each response. An application that writes a key and waits for the event is thus never delayed.
+     * The threshold at which a watch counts as busy and starts to pause between polls. The threshold applies to the
+     * number of changes received within {@link #WINDOW_NANOS}.
+     *
+     * <p>The first change of each response is not counted. An application that writes one key and waits for the event
+     * gets one change per response, and is thus never delayed.
      */
     private static final int BUSY_SURPLUS = 7;
 
@@ -24,8 +27,8 @@ final class PollPace {
     private static final long MAX_PAUSE_NANOS = 25_000_000L;
 
     /**
-     * The size of a response from which a watch polls again at once. This is half the size at which a shard cuts a
-     * response short, measured as the shard measures its history.
+     * If a response has at least this size, the watch polls again without a pause. The value is half the size at which
+     * a shard truncates a response. Sizes are calculated in the same way as for the shard's history of changes.
      */
     private static final long CATCH_UP_BYTES = 128 << 10;
 

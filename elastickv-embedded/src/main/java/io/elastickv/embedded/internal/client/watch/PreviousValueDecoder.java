@@ -5,7 +5,10 @@ import io.elastickv.api.Change;
 import io.elastickv.api.ValueChange;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the values before and after a change with the decoder of a watch that reports only new values. */
+/**
+ * The decoder for a watch that reports both the previous and the new value of a key. Applies the decoder of an ordinary
+ * watch to each of the two values.
+ */
 record PreviousValueDecoder<K, V>(Decoder<K, V> decoder) implements Decoder<K, ValueChange<V>> {
 
     /** Converts an event to the event that a watch without previous values would deliver. */

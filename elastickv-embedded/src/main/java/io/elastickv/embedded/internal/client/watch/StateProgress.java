@@ -13,30 +13,34 @@ import java.util.Set;
  * Tracks the progress of a watch's reset, in which the subscriber receives all current entries of the watch.
  *
  * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
- * happen meanwhile must be sent too, and a shard retains its recent changes only for a limited time. As soon as a step
- * is complete, the subscriber therefore starts to receive the changes in that step's slots. A shard then has to retain
- * a change only for the duration of two steps, instead of until all entries have been sent.
+ * happen meanwhile must be sent too, but a shard retains changes only for a limited time.
+ *
+ * <p>As soon as the entries of a step have been sent, the subscriber starts to receive the changes in that step's
+ * slots. A shard therefore has to retain a change only for the duration of two steps, and not until all entries have
+ * been sent.
  */
 final class StateProgress {
     /**
      * The minimum number of slots in one step. A watch sends the current entries to its subscriber in steps, each of
-     * which covers a range of slots. For each completed step, the watch keeps one request open that waits for changes
-     * in that step's slots. With 16,384 slots in total, this minimum limits the steps, and thus the open requests, to
-     * 64.
+     * which covers a range of slots.
+     *
+     * <p>For each completed step, the watch keeps one request open that waits for changes in that step's slots. There
+     * are 16,384 slots, so the minimum step size limits the open requests to 64.
      */
     private static final int STEP_SLOTS = 256;
 
     /**
      * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
-     * which covers a range of slots, and a step may end once it has sent this many bytes. A step should be smaller than
-     * the history of recent changes that a shard retains, because the subscriber later needs the changes that happened
-     * during the step.
+     * which covers a range of slots.
+     *
+     * <p>After a step, the subscriber needs the changes that happened during the step. A step should therefore be
+     * smaller than the history of recent changes that a shard retains.
      */
     private static final long STEP_BYTES = 256 << 10;
 
     /**
-     * The fixed number of bytes that each entry counts toward {@link #STEP_BYTES}, in addition to the length of its
-     * value. A shard adds the same number for each change when it measures its history of recent changes.
+     * The fixed overhead that is added to the length of each entry's value when the bytes of a step are counted (see
+     * {@link #STEP_BYTES}). A shard uses the same overhead per change to calculate the size of its history of changes.
      */
     static final int ENTRY_OVERHEAD_BYTES = 256;
 
@@ -47,8 +51,9 @@ final class StateProgress {
     private static final int PAGE_OVERHEAD_BYTES = 4 << 10;
 
     /**
-     * The keys that the subscriber still lacks. {@link #select} omitted their entries because they were written after
-     * the subscriber's position in the stream of changes. A key is removed from this set when its change is delivered.
+     * The keys that the subscriber has not received yet because {@link #select} omitted them. An entry is omitted if it
+     * is newer than the subscriber's position in the stream of changes. When the key's change is delivered, the key is
+     * removed from this set.
      */
     private final Set<Bytes> missing = new HashSet<>();
 

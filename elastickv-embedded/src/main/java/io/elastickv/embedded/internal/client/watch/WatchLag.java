@@ -4,9 +4,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Records since when a subscriber has been behind. A subscriber follows each range of slots with a separate poll, and
- * the range is identified by its first slot. Changes carry no time of their commit, so the lag begins when this node
- * learns that the subscriber is behind. Thread-safe.
+ * Measures how long a subscriber has been behind the latest changes. A change carries no commit time, so the lag is
+ * counted from the moment at which this node learns that the subscriber is behind.
+ *
+ * <p>A subscriber follows each range of slots with a separate poll, so the lag is tracked per range. A range is
+ * identified by its first slot. Thread-safe.
  */
 final class WatchLag {
 
