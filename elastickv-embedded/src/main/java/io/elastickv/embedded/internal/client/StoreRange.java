@@ -201,8 +201,8 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
     /** Returns the keys of this range that follow a cursor. */
     KeyInterval keysAfter(String cursor) {
         byte[] key = RangeCursor.decode(format.prefix(), reverse, cursor);
-        // A map's range can be narrowed to one partition. The cursor's checksum is the same kind for all partitions of
-        // the map, so check separately that the cursor belongs to this partition.
+        // A map's range can be narrowed to one partition. The checksum accepts a cursor from any partition of the
+        // map, so check separately that the cursor belongs to this partition.
         if (source instanceof PartitionSource && !keys.isEmpty() && !haveSamePartition(keys.from(), key)) {
             throw RangeCursor.invalid();
         }

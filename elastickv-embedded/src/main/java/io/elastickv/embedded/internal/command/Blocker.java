@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 
 /**
- * A transaction that has locked keys of a slot in the prepare phase of its commit, and that therefore blocks another
- * operation.
+ * Identifies a transaction that blocks another operation. The transaction locked keys of a slot in the prepare phase of
+ * its two-phase commit, and still holds those locks.
  *
  * @param overdue whether the transaction has been prepared for so long that other operations may abort it
  */

@@ -4,7 +4,10 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Divides a merge chunk ({@link MergeChunk}) that is too large for one command into parts. */
+/**
+ * Divides the data that a shard merge moves (a {@link MergeChunk}) into parts, if the data is too large for one
+ * command.
+ */
 public final class ChunkParts {
 
     private final MergeChunk whole;
@@ -20,8 +23,9 @@ public final class ChunkParts {
     }
 
     /**
-     * Divides a chunk into one or more parts of at most about {@code mostBytes} each. A single entry or result that is
-     * larger gets its own part. If a session's results span several parts, the session appears in each of those parts.
+     * Divides a chunk into one or more parts of at most about {@code mostBytes} each. A single entry or command result
+     * above that size gets a separate part. If the results of a client session are spread over several parts, the
+     * session appears in each of those parts.
      */
     public static List<MergeChunk> of(MergeChunk whole, int mostBytes) {
         ChunkParts division = new ChunkParts(whole, mostBytes);

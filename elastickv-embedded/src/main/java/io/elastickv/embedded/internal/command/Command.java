@@ -80,8 +80,8 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Adds to the decimal integer that a key stores. An absent key counts as 0, and the key's expiry is unchanged. The
-     * result is {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or
+     * Adds a number to the decimal integer that a key stores. An absent key counts as 0, and the key's expiry is
+     * unchanged. The result is {@link CommandResult.Incremented}, {@link CommandResult.NotAnInteger} or
      * {@link CommandResult.Overflow}.
      *
      * @param delta the amount to add
@@ -112,9 +112,9 @@ public sealed interface Command extends Encodable {
      * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of the first release do not support
      * this command.
      *
-     * <p>Outside a batch, the command has the same results as {@link Increment}. As a step of a batch, it returns a
-     * {@link CommandResult.Written}. If the increment succeeded, that result contains the new value. If the increment
-     * failed, the result is marked as not applied.
+     * <p>Outside a batch, this command has the same results as {@link Increment}. As a step of a batch, the command
+     * returns a {@link CommandResult.Written} instead. After a successful increment, the {@code Written} contains the
+     * new value. After a failed increment, the {@code Written} is marked as not applied.
      *
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
@@ -313,9 +313,11 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Advances the log time, which is the clock by which replicas expire keys, to at least {@code millis}. A reader
-     * proposes this command when a key has expired by the leader's clock but not yet by the log time. The expiry is
-     * thus recorded in the log before any client observes it. The result is {@link CommandResult.Done}.
+     * Advances the log time to at least {@code millis}. The log time is the largest timestamp in the shard's log, and
+     * is the clock by which replicas expire keys. The result is {@link CommandResult.Done}.
+     *
+     * <p>A reader proposes this command when a key has expired by the leader's clock, but not yet by the log time. The
+     * expiry is thus recorded in the log before any client observes the expiry.
      *
      * @param millis the time from {@link QueryResult.NeedsTime}, in milliseconds since 1970
      */
@@ -397,9 +399,10 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Deletes all keys of the shard, provided that the shard owns {@code slot}. If it does not, the result is
-     * {@link CommandResult.WrongShard}. Otherwise the result is {@link CommandResult.Cleared} with the range of slots
-     * that was cleared, and the caller continues with the shard that owns the next slot.
+     * Deletes all keys of the shard that owns {@code slot}. The result is {@link CommandResult.Cleared} with the range
+     * of slots that was cleared. The caller then continues with the shard that owns the next slot.
+     *
+     * <p>A shard that does not own {@code slot} deletes nothing and returns {@link CommandResult.WrongShard}.
      *
      * @param slot one of the slots to clear
      */

@@ -7,13 +7,21 @@ import java.nio.ByteBuffer;
 
 /**
  * Encodes and decodes an {@link Envelope}, which is a command with its timestamp and session data. The fields are
- * written in this order: the format version (1 byte), the timestamp (8 bytes), the session ID (varint), the sequence
- * number (varint), the sequence number minus {@link Envelope#ackedBelow()} (varint), the command type (1 byte), and the
- * command's fields.
+ * written in this order:
  *
- * <p>Format version 2 is used only for the few commands whose client session was opened by a shard other than the one
- * that applies the command. In version 2, the session ID is followed by the time at which the session was opened
- * (varint).
+ * <ul>
+ *   <li>the format version (1 byte);
+ *   <li>the timestamp (8 bytes);
+ *   <li>the session ID (varint);
+ *   <li>the sequence number (varint);
+ *   <li>the sequence number minus {@link Envelope#ackedBelow()} (varint);
+ *   <li>the command type (1 byte);
+ *   <li>the command's fields.
+ * </ul>
+ *
+ * <p>Format version 2 adds one field after the session ID: the time at which the session was opened (varint). Only a
+ * few commands use version 2, namely those whose client session was opened by one shard but which another shard
+ * applies.
  *
  * <p>The timestamp is always at the same byte offset, so that the leader can write its own time into an envelope that
  * another node has already encoded.

@@ -187,8 +187,8 @@ public sealed interface CommandResult extends Encodable {
     }
 
     /**
-     * The command requires its keys to share a slot, but they do not. Nothing was changed. The router normally rejects
-     * such a command before it is proposed.
+     * The command's keys must all be in one slot, but are in different slots. Nothing was changed. This result is rare,
+     * because the router normally rejects such a command before proposing it.
      */
     record CrossSlot() implements CommandResult {
         @Override
@@ -316,6 +316,6 @@ public sealed interface CommandResult extends Encodable {
         };
     }
 
-    /** The results that are declared together with the commands of a service. */
+    /** The results of the commands for locks and transactions. These results are declared in separate files. */
     sealed interface OfService extends CommandResult permits TransactionResult, CoordinationResult {}
 }

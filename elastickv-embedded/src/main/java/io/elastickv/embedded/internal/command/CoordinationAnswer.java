@@ -14,8 +14,8 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
      * The state of a request for a lock or semaphore.
      *
      * @param token the fencing token, or a status code such as {@link Ticket#WAITING}
-     * @param stale whether the lock lease of any request in the queue has expired. A query cannot remove the expired
-     *     request, so a command is needed for that.
+     * @param stale whether the queue contains a request whose lease has expired. Only a command can remove the expired
+     *     request, because a query must not change the state.
      */
     record Turn(long token, boolean stale, String owner) implements CoordinationAnswer {
 
@@ -31,12 +31,13 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
     }
 
     /**
-     * The tickets of a session that have been granted or revoked in a shard.
+     * Lists the lock requests (tickets) of one session that a shard has granted or revoked.
      *
      * @param firstSlot the shard's first slot
      * @param lastSlot the shard's last slot
      * @param version the version after which the next query continues
-     * @param urgent false if the answer only repeats what the session has learned from the results of its commands
+     * @param urgent whether the answer contains new information. False if the session already knows everything from the
+     *     results of its own commands.
      */
     record News(int firstSlot, int lastSlot, long version, boolean urgent, List<TicketState> tickets)
             implements CoordinationAnswer {
@@ -83,7 +84,7 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
         }
     }
 
-    /** A lock or semaphore with its holders, oldest first, and the number of its waiters. */
+    /** Describes a lock or semaphore: the holders, with the oldest holder first, and the number of waiting requests. */
     record Lock(byte[] name, int waiters, List<Holder> holders) {
         private void write(ByteWriter out) {
             out.putBytes(name).putVarint(waiters).putVarint(holders.size());

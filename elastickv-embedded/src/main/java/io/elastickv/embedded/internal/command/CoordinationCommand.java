@@ -23,11 +23,12 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     int MAX_VALUE_BYTES = 4096;
 
     /**
-     * Adds a ticket to the queue of a lock, and creates or renews the session's record in the slot. The result is
-     * {@link CoordinationResult.Leased}.
+     * Adds a request (a ticket) to the queue of a lock. Also creates or renews the session's lease in the lock's slot.
+     * The result is {@link CoordinationResult.Leased}.
      *
-     * @param waits whether the ticket stays in the queue if other tickets hold the permits
-     * @param value the value that observers see while the ticket is the first holder
+     * @param waits whether the request waits in the queue if the permits are not free. If false, the request is refused
+     *     in that case.
+     * @param value the value that the observers of an election see while this request is the lock's oldest holder
      */
     record Acquire(int slot, long session, Ticket ticket, byte[] name, boolean waits, byte[] value)
             implements CoordinationCommand {
@@ -57,8 +58,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Renews a session in those of the given slots that the shard owns. The result is
-     * {@link CoordinationResult.Renewed}.
+     * Renews the lease of a lock session in the given slots. The shard skips the slots that it does not own. The result
+     * is {@link CoordinationResult.Renewed}.
      *
      * @param tickets the IDs of the tickets that the session relies on, each with its slot
      */
@@ -75,11 +76,12 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Removes all tickets of a session from those of the given slots that the shard owns. The result is
-     * {@link CommandResult.Covered}.
+     * Removes all lock requests (tickets) of a session from the given slots. The shard skips the slots that it does not
+     * own. The result is {@link CommandResult.Covered}.
      *
-     * @param records the slots, each with the version of the last renewal or with {@link #ANY_VERSION}; a record that
-     *     has been renewed since is kept
+     * @param records the slots in which the session ends. Each slot comes with the version of the session's last known
+     *     renewal there. If the session has been renewed in a slot since that version, the session stays in that slot.
+     *     {@link #ANY_VERSION} turns this check off.
      */
     record EndSession(int slot, long session, List<SlotNumber> records) implements CoordinationCommand {
         public static final long ANY_VERSION = 0;
@@ -95,7 +97,9 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
     }
 
-    /** Takes a lock away from all its holders. The result is their {@link CommandResult.Count}. */
+    /**
+     * Takes a lock away from all its holders. The result is a {@link CommandResult.Count} with the number of holders.
+     */
     record ForceRelease(int slot, byte[] name) implements CoordinationCommand {
         @Override
         public int type() {
@@ -109,8 +113,11 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Writes a key, and adds a ticket whose end deletes the written value. The result is
-     * {@link CoordinationResult.Leased} with the value's version as the token, or {@link CommandResult.Blocked}.
+     * Writes an ephemeral entry: a key whose value is tied to a ticket of a lock session. When the ticket ends, the
+     * written value is deleted.
+     *
+     * <p>The result is normally {@link CoordinationResult.Leased}, with the value's version as the token. If a
+     * transaction has locked the key, the result is {@link CommandResult.Blocked}.
      */
     record PutEphemeral(int slot, long session, Ticket ticket, byte[] key, byte[] value)
             implements CoordinationCommand {
@@ -136,8 +143,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Does the work in a slot that had to wait for a transaction to finish or for a version 2 ticket to expire. The
-     * result is {@link CommandResult.Done}.
+     * Carries out postponed work on the locks and ephemeral entries of a slot. Work is postponed while a transaction is
+     * in the way, or until a lock request of cluster version 2 expires. The result is {@link CommandResult.Done}.
      */
     record Settle(int slot) implements CoordinationCommand {
         @Override

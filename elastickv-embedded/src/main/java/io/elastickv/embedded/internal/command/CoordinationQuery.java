@@ -14,15 +14,18 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         return false;
     }
 
-    /** Returns the subject whose change the replica should wait for, or null if the result must be sent now. */
+    /**
+     * Decides whether a long poll should keep waiting. If so, returns the object that identifies the awaited change,
+     * such as a change of one lock. Returns null if the result must be sent now.
+     */
     default @Nullable Object awaitedSubject(QueryResult result) {
         return null;
     }
 
     /**
      * Reads the state of a request for a lock or semaphore, and waits briefly for the request to be granted.
-     * {@code ticket} is the request's ID, or 0 to read the state of the first request that holds the lock or semaphore.
-     * The result is {@link CoordinationAnswer.Turn}.
+     * {@code ticket} is the request's ID. With a {@code ticket} of 0, the query reads the state of the first holder
+     * instead. The result is {@link CoordinationAnswer.Turn}.
      */
     record Turn(int slot, byte[] name, long ticket) implements CoordinationQuery {
         @Override
@@ -49,11 +52,13 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
     }
 
     /**
-     * Reads which tickets of a session have been granted or revoked in the shard that owns {@code slot}, and waits
-     * briefly if there are none. The result is {@link CoordinationAnswer.News}.
+     * Reads which lock requests (tickets) of a session have been granted or revoked. The query goes to the shard that
+     * owns {@code slot}. If there is nothing to report, the shard waits briefly for a change. The result is
+     * {@link CoordinationAnswer.News}.
      *
-     * <p>The last three fields repeat the previous answer. If the shard's slots differ from the given range, the shard
-     * ignores {@code afterVersion} and reports all granted and revoked tickets.
+     * <p>The caller copies {@code firstSlot}, {@code lastSlot} and {@code afterVersion} from the previous answer. The
+     * shard normally reports only the changes after that version. If the shard's range of slots has changed since, the
+     * shard ignores {@code afterVersion} and reports all granted and revoked lock requests.
      */
     record News(int slot, long session, int firstSlot, int lastSlot, long afterVersion) implements CoordinationQuery {
         @Override
@@ -79,15 +84,18 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
     }
 
     /**
-     * Reads the holder that has held a lock the longest, and waits briefly while that holder has {@code knownToken}.
-     * The result is {@link CoordinationAnswer.Holder}.
+     * Reads the oldest holder of a lock. If that holder's fencing token equals {@code knownToken}, the query first
+     * waits briefly for the holder to change. The result is {@link CoordinationAnswer.Holder}.
      *
      * @param knownToken a fencing token, 0 for a lock without a holder, or {@link #UNKNOWN}
      */
     record FirstHolder(int slot, byte[] name, long knownToken) implements CoordinationQuery {
         public static final long UNKNOWN = -1;
 
-        /** Returns the subject that the state machine wakes when the holders of a lock change. */
+        /**
+         * Returns the key under which long polls wait for the holders of a lock to change. The state machine wakes the
+         * polls with the same key.
+         */
         public static Object subjectOf(byte[] name) {
             return ByteBuffer.wrap(name);
         }

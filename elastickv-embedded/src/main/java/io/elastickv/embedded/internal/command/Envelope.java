@@ -4,7 +4,8 @@ package io.elastickv.embedded.internal.command;
  * A command together with its timestamp and the session data that makes retries safe.
  *
  * @param sessionId the client session, or 0 for none; without a session, a retry is applied again
- * @param openedMillis the log time at which another shard opened the session, or 0 if the applying shard opened it
+ * @param openedMillis 0 if the session was opened by the shard that applies the command. If another shard opened the
+ *     session, the time of the opening according to that shard's log.
  * @param sequence the number of the command within its session, starting at 1, or 0 without a session; commands may
  *     arrive in any order
  * @param ackedBelow the client has received or abandoned the results of all smaller sequence numbers, so the shard may

@@ -5,8 +5,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
 /**
- * A request about the key locks that a shard's leader keeps in memory (ADR 0042). The state machine never sees these
- * requests. They require the third cluster version, and their result is {@link QueryResult.Locked}.
+ * A request to take or release the key locks of a transaction (ADR 0042). A shard's leader keeps these locks only in
+ * memory, so the state machine never sees these requests. The result is {@link QueryResult.Locked}. Requires cluster
+ * version 3.
  */
 public sealed interface KeyLockQuery extends Query.OnSlot {
 
@@ -18,8 +19,8 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
      *
      * @param shared the keys that other attempts may lock as shared keys too
      * @param exclusive the keys that no other attempt may lock
-     * @param inOrder whether the attempt holds locks only in shards with lower slots, so that the request can wait for
-     *     other key locks without the risk of a deadlock
+     * @param inOrder whether the attempt follows the lock order, meaning that it so far holds locks only in shards with
+     *     lower slots. Only then can the request wait for other key locks without the risk of a deadlock.
      * @param ageMillis the time since the transaction's first attempt began, which determines the place in the queue
      */
     record Acquire(

@@ -10,8 +10,9 @@ import java.util.List;
  * Identifies a watch by its keys, which are either a single key or all keys with a prefix.
  *
  * @param exact whether {@code bytes} is a key rather than a prefix
- * @param previousValues whether the watch also reports the value before each change; requires cluster version 3. Such a
- *     watch has a history of its own, so that other watches on the same keys do not store or fetch those values.
+ * @param previousValues whether the watch also reports the value before each change; requires cluster version 3. The
+ *     shard records the changes for such a watch separately, so that other watches on the same keys do not pay for
+ *     storing or fetching previous values.
  */
 public record KeySelector(byte[] bytes, boolean exact, boolean previousValues) implements Writable {
     private static final int EXACT = 1;

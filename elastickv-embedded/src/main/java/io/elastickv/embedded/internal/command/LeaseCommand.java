@@ -5,9 +5,11 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
 /**
- * Changes a ticket that has a lease of its own instead of a session (ADR 0032). Locks use such tickets until cluster
- * version 3 is active, and the eviction of map entries always uses them. The result is
+ * Changes a lock request that has a separate lease, instead of sharing the lease of a session (ADR 0032). The result is
  * {@link CoordinationResult.Leased}.
+ *
+ * <p>The application's locks use this command only until cluster version 3 is active. The internal lock for evicting
+ * map entries always uses this command.
  */
 public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements CoordinationCommand {
     public static final int MAX_NAME_BYTES = 1024;

@@ -17,15 +17,15 @@ import java.util.List;
  * @param node the node that sets its limit
  * @param replicas the nodes that have a replica of the shard; the limits of all other nodes are removed
  * @param maxBytes the size limit, or {@link #UNLIMITED} to remove the node's limit
- * @param maxAgeMillis the age, measured in log time, from which changes are dropped when this command is applied; the
- *     shard does not keep this age as a limit
+ * @param maxAgeMillis changes of at least this age are dropped once, when this command is applied. The shard does not
+ *     store the age as a limit. The age is measured by the timestamps in the shard's log.
  */
 public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
         implements HistoryCommand {
 
     /**
-     * The value of {@code maxBytes} with which a node sets no limit of its own, because it has enough memory for the
-     * largest watch history that a shard ever keeps.
+     * The value of {@code maxBytes} that means "this node sets no limit". A node sends this value if it has enough
+     * memory for the largest watch history that a shard ever keeps.
      */
     public static final long UNLIMITED = Long.MAX_VALUE;
 

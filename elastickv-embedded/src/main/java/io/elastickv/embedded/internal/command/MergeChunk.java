@@ -11,7 +11,8 @@ import java.util.List;
  * A merge chunk: the data that moves from one shard to another together with some slots. The chunk contains the entries
  * and the client sessions, so that the new owner answers a retry as the old owner would have.
  *
- * @param logTimeMillis the old owner's log time, which keeps expired entries expired at the new owner
+ * @param logTimeMillis the latest timestamp in the log of the shard that gives the slots away. The receiving shard
+ *     needs this time so that entries that have expired stay expired.
  * @param versionFloor an upper bound for the versions that the old owner assigned in these slots
  * @param entries the entries of the slots, including expired entries, whose expiry must still be reported to watches
  * @param sessions all sessions of the old owner
@@ -37,7 +38,8 @@ public record MergeChunk(long logTimeMillis, long versionFloor, List<Entry> entr
     /**
      * A client session.
      *
-     * @param id the session's ID, or 0 for the record of all closed sessions, which uses only {@code lastUseMillis}
+     * @param id the session's ID. The special ID 0 stands for all closed sessions together, and for that ID only
+     *     {@code lastUseMillis} is meaningful.
      * @param lastUseMillis the log time of the session's last use
      * @param floor the results of smaller sequence numbers have been discarded
      * @param results the retained results, ordered by sequence number

@@ -15,9 +15,13 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Splits the shard. The slots from {@code firstSlot} on become a new shard whose replicas are on the same nodes.
      * The result is {@link CommandResult.ShardSplit}.
      *
-     * <p>If the old or the new shard would have no slots, or if the shard's epoch (the version of its slot assignment)
-     * is not the expected one, the result is {@link CommandResult.WrongShard}. The epoch check ensures that a repeated
-     * proposal splits the shard only once.
+     * <p>The shard refuses the split with {@link CommandResult.WrongShard} in two cases:
+     *
+     * <ul>
+     *   <li>One of the two resulting shards would have no slots.
+     *   <li>The shard's epoch (the version of its slot assignment) is not the expected epoch. Because of this check, a
+     *       repeated proposal cannot split the shard a second time.
+     * </ul>
      *
      * @param expectedEpoch the shard's epoch before the split
      * @param epoch the shard's epoch after the split
@@ -68,8 +72,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Hands slots over to another shard. This shard stops serving the slots, but keeps their entries until a
-     * {@link DropSlots} command deletes them. The result is {@link CommandResult.Done}, even for a repeated command.
+     * Hands slots over to another shard. This shard stops serving the slots. The entries of the slots stay here until a
+     * {@link DropSlots} command deletes the entries. The result is {@link CommandResult.Done}, even for a repeated
+     * command.
      *
      * <p>The command is rejected with {@link CommandResult.WrongShard} in these cases:
      *
@@ -201,19 +206,25 @@ public sealed interface OwnershipCommand extends Command.OnShard {
 
     /**
      * Carries one part of the data that a merge copies to this shard (ADR 0041). The shard applies each part
-     * immediately, but serves the copied slots only after the last part. To apply a part, the shard deletes
-     * {@code removedRanges}, then deletes {@code removedKeys}, and then stores the entries in {@code data}. Requires
-     * cluster version 3.
+     * immediately, but serves the copied slots only after the last part. Requires cluster version 3.
      *
-     * <p>Each attempt to copy the slots numbers its parts from 0. Part 0 discards what an earlier attempt has copied.
-     * This command has the same possible results as {@link AbsorbSlots}. In addition, it is rejected with
-     * {@link CommandResult.WrongShard} if the preceding part is missing, or if a later attempt has started.
+     * <p>To apply a part, the shard first deletes {@code removedRanges}, then deletes {@code removedKeys}, and finally
+     * stores the entries in {@code data}.
+     *
+     * <p>Each attempt to copy the slots numbers its parts from 0. Part 0 discards the data that an earlier attempt has
+     * copied.
+     *
+     * <p>The possible results are the same as for {@link AbsorbSlots}. Two more cases lead to
+     * {@link CommandResult.WrongShard}: the preceding part is missing, or a later attempt to copy the slots has
+     * started.
      *
      * @param number the position of the part in its attempt, starting at 0
-     * @param isLast whether this part completes the copy. The source shard must have applied {@link GiveSlots}
+     * @param isLast whether this part completes the copy. The source shard may send the last part only after it has
+     *     applied {@link GiveSlots}.
      * @param removedRanges the intervals of keys that the source shard has removed during the copy
      * @param removedKeys the single keys that the source shard has removed during the copy
-     * @param data entries and client sessions. Only the last part's log time and version floor are used
+     * @param data the entries and client sessions. The fields for the log time and for the upper bound of the versions
+     *     are ignored except in the last part.
      */
     record CopyPart(
             CopyId id,
@@ -289,10 +300,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Deletes the entries that the shard still keeps after handing their slots to another shard. {@code epoch}
-     * identifies that handover. If the entries that the shard keeps belong to a different handover, the result is
-     * {@link CommandResult.WrongShard}. Otherwise the result is {@link CommandResult.Done}, even if there is nothing to
-     * delete.
+     * Deletes the entries of the slots that this shard has handed to another shard. {@code epoch} identifies the
+     * handover.
+     *
+     * <p>If the shard still keeps the entries of a different handover, the result is {@link CommandResult.WrongShard}.
+     * In all other cases the result is {@link CommandResult.Done}, even if there is nothing to delete.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */
@@ -309,9 +321,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
     }
 
     /**
-     * Raises the shard's epoch, which is the version of its slot assignment, without changing the slots. Afterwards, a
-     * {@link SplitShard} or {@link GiveSlots} that expects the old epoch cannot take effect. The result is
-     * {@link CommandResult.Done}, or {@link CommandResult.WrongShard} if the shard's epoch is not the expected one.
+     * Raises the shard's epoch, which is the version of the shard's slot assignment, without changing the slots.
+     * Afterwards, a delayed {@link SplitShard} or {@link GiveSlots} that expects the old epoch cannot take effect.
+     *
+     * <p>If the shard has the expected epoch, the result is {@link CommandResult.Done}. Otherwise the result is
+     * {@link CommandResult.WrongShard}.
      *
      * @param expectedEpoch the shard's epoch before the command
      * @param epoch the shard's epoch after the command

@@ -113,9 +113,11 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * A condition on a range of keys in one slot (ADR 0044). The key of the requirement only selects the slot. While
-     * the batch is prepared, the condition holds a shared lock on the range. Such a condition may be used only for a
-     * whole batch, and requires the third cluster version.
+     * A condition on a range of keys in one slot (ADR 0044). A requirement pairs this condition with a key, but that
+     * key only identifies the slot. Requires cluster version 3.
+     *
+     * <p>The condition may guard only a whole batch, not a single write. If the batch is prepared in a two-phase
+     * commit, the range has a shared lock until the transaction finishes.
      */
     sealed interface OnRange extends Precondition {
         KeyBounds keys();
@@ -125,12 +127,13 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * The range contains exactly the entries that a transaction has read. Every write assigns a higher version, so the
-     * number of entries and their highest version reveal every put, delete and expiry.
+     * Requires that the range still contains exactly the entries that a transaction has read. Comparing the number of
+     * entries and their highest version is enough. A put always raises the highest version, and a delete or an expiry
+     * without a put lowers the number of entries.
      *
      * @param count the number of entries that have not expired
      * @param newestVersion the highest version of those entries, or 0 if there are none
-     * @param expiresAtMillis the earliest expiry time of those entries, or 0 if none of them expires
+     * @param expiresAtMillis the earliest expiry time among the entries that were read, or 0 if no entry expires
      * @param expiryChecksum a checksum of the entries' expiry times, which can change without a new version
      */
     record RangeUnchanged(KeyBounds keys, int count, long newestVersion, long expiresAtMillis, long expiryChecksum)
@@ -162,7 +165,10 @@ public sealed interface Precondition extends Encodable {
         }
     }
 
-    /** Always true. A transaction prepares this condition to lock a range before the transaction reads the range. */
+    /**
+     * A condition that is always true, and that serves only to lock a range. Preparing a batch with this condition
+     * takes the lock. A transaction does so before reading the range.
+     */
     record RangeLocked(KeyBounds keys) implements OnRange {
         @Override
         public long expiresAtMillis() {
@@ -181,8 +187,8 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * Requires that no watch selects the key, because the batch leaves out some changes of the key. This condition may
-     * be used only for a whole batch, not for a single write.
+     * Requires that no watch covers the key. A batch uses this condition when it omits intermediate writes of the key,
+     * which a watch would have to see. The condition may guard only a whole batch, not a single write.
      */
     record Unwatched() implements Precondition {
 

@@ -98,8 +98,8 @@ public sealed interface QueryResult extends Encodable {
      * One page of a scan.
      *
      * @param keys the keys; the list may be empty or longer than the limit
-     * @param nextCursor the encoded {@link ScanPosition} at which the scan continues, which is either in this shard or
-     *     directly after the shard's range of slots; 0 after the last slot of the key space
+     * @param nextCursor the encoded {@link ScanPosition} at which the scan continues, or 0 if the scan has covered all
+     *     slots. The position is either in this shard or directly after this shard's range of slots.
      */
     record Page(List<byte[]> keys, long nextCursor) implements QueryResult {
         @Override
@@ -164,8 +164,11 @@ public sealed interface QueryResult extends Encodable {
 
     /**
      * The query cannot be answered yet, because a key has expired by the leader's clock but not by the latest timestamp
-     * in the log. The caller must propose {@link Command.AdvanceTime} and repeat the query after that command is
-     * applied. If the key were reported as expired now, a later read from another replica could still return it.
+     * in the log. The caller must propose {@link Command.AdvanceTime}, and repeat the query after that command is
+     * applied.
+     *
+     * <p>Reporting the key as expired without the log entry would be unsafe. A later read from another replica could
+     * still return the key.
      *
      * @param millis the time to propose
      */
@@ -228,7 +231,8 @@ public sealed interface QueryResult extends Encodable {
     /**
      * The result of a {@link KeyLockQuery}.
      *
-     * @param granted whether the attempt may continue; false after a release, or if the attempt has to yield
+     * @param granted whether the transaction attempt now holds the locks and may continue. False if the attempt must
+     *     abort in favor of another transaction, and also false in the answer to a release.
      * @param contended whether another request was using one of the keys
      */
     record Locked(boolean granted, boolean contended) implements QueryResult {

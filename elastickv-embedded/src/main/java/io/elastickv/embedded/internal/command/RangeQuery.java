@@ -19,8 +19,9 @@ public sealed interface RangeQuery extends Query.OnSlot {
         long asOfMillis();
 
         /**
-         * Returns the query that is sent after {@link QueryResult.NeedsTime}. The repeated query keeps the time of the
-         * first attempt. With a fresh time, a range in which keys expire continuously would never be answered.
+         * Returns the query to send after a {@link QueryResult.NeedsTime} answer. The repeated query judges expiry by
+         * the time of the first attempt. If each repetition used the current time, a range in which keys expire
+         * continuously would get {@code NeedsTime} forever.
          */
         InSlot asOf(long millis);
     }

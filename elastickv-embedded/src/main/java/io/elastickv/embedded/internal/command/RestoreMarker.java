@@ -3,14 +3,15 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Tells the shard that owns {@code slot} that a backup taken at the time {@code millis} is being restored (ADR 0033).
- * The result, {@link CommandResult.Covered}, names the last slot of the shard's contiguous slot range that contains
- * {@code slot}, so that the sender knows which slots the command has covered.
+ * Tells the shard that owns {@code slot} that a backup is being restored (ADR 0033). The backup was taken at the time
+ * {@code millis}.
+ *
+ * <p>The result is {@link CommandResult.Covered}, which tells the sender up to which slot the command has had an
+ * effect. That slot is the end of the shard's contiguous slot range that contains {@code slot}.
  *
  * <p>If the latest timestamp in the shard's applied log is before {@code millis}, the shard makes its version numbers
- * jump ahead. Later writes then get larger version numbers than any write before {@code millis} can have had. The
- * fencing tokens of locks come from version numbers, so new tokens are also larger than the tokens issued before the
- * backup.
+ * jump ahead. Later writes then get larger versions than any write that was made before {@code millis}. The fencing
+ * tokens of locks are derived from versions, so new tokens are also larger than the tokens issued before the backup.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

@@ -7,14 +7,19 @@ import java.util.zip.CRC32C;
  * every replica regardless of its storage layout. A scan returns its keys in pages, and a page never ends between two
  * keys that have the same slot and hash.
  *
- * <p>A cursor packs a position into one number. From the most significant bit down, it holds the slot (14 bits), the
- * key's hash (24 bits) and a random ID that identifies the scan (15 bits). Cursors are below 2^53 because some Redis
- * clients store them as floating-point numbers.
+ * <p>A cursor packs a position into one number. Cursors are below 2^53, because some Redis clients store a cursor as a
+ * floating-point number. From the most significant bit down, a cursor holds:
+ *
+ * <ul>
+ *   <li>the slot (14 bits);
+ *   <li>the key's hash (24 bits);
+ *   <li>a random ID that identifies the scan (15 bits).
+ * </ul>
  *
  * @param hash the key hash; not negative
- * @param scanId a random nonzero ID that the node chooses when it starts the scan and keeps until the scan ends, or 0
- *     if the scan is unknown. This version ignores the ID. During a rolling upgrade, replicas of release 0.1.0 use the
- *     ID to find the list of keys that they built for an earlier page of the same scan.
+ * @param scanId a random nonzero ID that stays the same for all pages of one scan, or 0 if the ID is unknown. The
+ *     current release ignores the ID. The ID is kept for rolling upgrades: a replica of release 0.1.0 uses the ID to
+ *     find the list of keys that it built for an earlier page of the scan.
  */
 public record ScanPosition(int slot, int hash, int scanId) {
 

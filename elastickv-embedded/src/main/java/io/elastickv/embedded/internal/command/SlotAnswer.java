@@ -40,10 +40,13 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
                 List.of(Status.NEWS, Status.NOTHING_NEW, Status.UNWATCHED, Status.TOO_OLD);
 
         /**
-         * The outcome of a query for changes to watched keys. If the status is {@code NEWS} or {@code NOTHING_NEW}, the
-         * result contains a list of changes, which may be empty, and the positions from which the next query continues.
-         * With any other status, it contains neither. If the status is {@code UNWATCHED}, the caller must register its
-         * watch on the keys with a {@link WatchCommand}.
+         * The outcome of a query for changes to watched keys.
+         *
+         * <p>Only a result with the status {@code NEWS} or {@code NOTHING_NEW} carries data. The data is a list of
+         * changes, which may be empty, and the positions from which the next query continues.
+         *
+         * <p>The status {@code UNWATCHED} means that the caller must first register its watch on the keys with a
+         * {@link WatchCommand}.
          */
         public enum Status {
             NEWS,

@@ -41,9 +41,9 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /**
-     * Reads the changes to watched keys. {@code ranges} lists consecutive ranges of slots. Each range has a position in
-     * the history of its changes, and the query reads the changes after that position. If there are none, the query
-     * waits briefly for new changes. The result is {@link SlotAnswer.Changes}.
+     * Reads the changes to watched keys. {@code ranges} lists consecutive ranges of slots, each with the position up to
+     * which the caller has already read. The query returns the changes after those positions. If there are no such
+     * changes, the query waits briefly. The result is {@link SlotAnswer.Changes}.
      *
      * @param large whether the caller accepts a response of the maximum size, rather than only a small one
      */

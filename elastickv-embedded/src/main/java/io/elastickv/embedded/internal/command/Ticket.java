@@ -18,8 +18,9 @@ public record Ticket(long id, int permits, int capacity, long leaseMillis, Strin
     public static final long WAITING = 0;
 
     /**
-     * A status code that is returned instead of a fencing token if the request is not in the queue. The request was
-     * never admitted, was released, or its lock lease has expired.
+     * A status code that is returned instead of a fencing token if the request is not in the lock's queue. There are
+     * three possible reasons: the request never entered the queue, the request was released, or the request's lease has
+     * expired.
      */
     public static final long ABSENT = -1;
 
@@ -33,8 +34,9 @@ public record Ticket(long id, int permits, int capacity, long leaseMillis, Strin
     public static final long QUEUE_FULL = -3;
 
     /**
-     * A status code that a {@link LeaseCommand} returns if the lock already has tickets of sessions. The code shows
-     * that cluster version 3 is active, so the caller repeats the request as a {@link CoordinationCommand.Acquire}.
+     * A status code that tells the caller to repeat a {@link LeaseCommand} as a {@link CoordinationCommand.Acquire}.
+     * The shard returns this code if the lock already has requests that belong to sessions. Sessions exist only from
+     * cluster version 3 on, so the caller also learns that version 3 is active.
      */
     public static final long SESSION_REQUIRED = -4;
 

@@ -82,8 +82,9 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
      * @param keys the states of the requested keys; if the values are large, only those of the first keys
      * @param page the requested page, or null if the query requested none
      * @param verdicts the result of each check
-     * @param changes the {@linkplain #fingerprint fingerprints} of the keys that were changed or locked for writing
-     *     after the requested version; null if the query did not request them or the replica does not know them
+     * @param changes the keys that were changed or locked for writing after the requested version, as short hashes
+     *     ({@linkplain #fingerprint fingerprints}). Null if the query did not ask for the changes, or if the replica
+     *     does not know the changes.
      */
     record Found(
             long version,
@@ -102,7 +103,10 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
             return wholeSlot(slot) | Math.max(1, (Arrays.hashCode(key) * 0x9E3779B9) >>> (Integer.SIZE - HASH_BITS));
         }
 
-        /** Returns the fingerprint that stands for all keys of a slot. It is lower than those of the slot's keys. */
+        /**
+         * Returns the special fingerprint that stands for all keys of a slot. This number is lower than the fingerprint
+         * of any key in the slot.
+         */
         public static int wholeSlot(int slot) {
             return slot << HASH_BITS;
         }

@@ -40,7 +40,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Prepares one slot's part of a transaction, which is given as a batch of conditions and steps. Checks the
+     * Prepares one slot's part of a transaction. The part is a batch of conditions and steps. The shard checks the
      * conditions, locks the batch's keys, and stores the steps without applying them. The result is a
      * {@link CommandResult.BatchDone} that contains no results for the individual steps.
      */
@@ -63,9 +63,11 @@ public sealed interface TransactionCommand extends Command.OnSlot {
 
     /**
      * Commits a transaction in its primary slot, which is the slot that records whether the transaction has committed
-     * or aborted. Runs {@code batch}, which is that slot's part of the transaction, and records the commit if the batch
-     * is applied. Returns the batch's result. However, if the transaction has already been aborted or has passed its
-     * deadline, returns {@link TransactionResult.Decided} instead.
+     * or aborted.
+     *
+     * <p>If the transaction has already been aborted or has passed its deadline, the result is
+     * {@link TransactionResult.Decided}. Otherwise the shard runs {@code batch}, the primary slot's part of the
+     * transaction, and returns the batch's result. If the batch is applied, the shard also records the commit.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {
@@ -149,8 +151,11 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Prepares several slots, either all of them or none. Stores one intent for each slot. The result is a
-     * {@link CommandResult.BatchDone} without results for the steps, or {@link CommandResult.Blocked}.
+     * Prepares a transaction in several slots of one shard, either in all of the slots or in none. For each slot, the
+     * shard stores the conditions and pending writes (an intent).
+     *
+     * <p>If another transaction has locked one of the keys, the result is {@link CommandResult.Blocked}. Otherwise the
+     * result is a {@link CommandResult.BatchDone} without results for the steps.
      */
     record PrepareSlots(TransactionId id, List<Part> parts) implements OnSlots {
         public PrepareSlots {
@@ -179,11 +184,17 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Commits a transaction in the shard of its primary slot. Applies all parts if all their requirements are met, and
-     * none otherwise. The result is the result of the first part, {@link CommandResult.Blocked}, or
-     * {@link TransactionResult.Decided} if the transaction was aborted or has passed its deadline.
+     * Commits a transaction in the shard of its primary slot, which is the slot that records the decision. The shard
+     * applies the parts only if the conditions of all parts are met. The result is:
      *
-     * @param preparedSlots the slots that have intents; if there are none, no commit record is stored
+     * <ul>
+     *   <li>{@link TransactionResult.Decided} if the transaction was aborted or has passed its deadline;
+     *   <li>{@link CommandResult.Blocked} if another transaction has locked one of the keys;
+     *   <li>the result of the first part in all other cases.
+     * </ul>
+     *
+     * @param preparedSlots the slots in which the transaction has been prepared. If the list is empty, the shard stores
+     *     no record of the commit.
      * @param parts the parts that were not prepared, beginning with the part of the primary slot
      */
     record CommitSlots(TransactionId id, List<Integer> preparedSlots, List<Part> parts) implements OnSlots {
@@ -240,7 +251,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Reports the progress of a node's transactions to the shard that owns {@code slot}. The shard ignores transactions
      * that it does not know. The result is {@link CommandResult.Done}.
      *
-     * @param running the transactions whose coordinator is still working, so that the resolver leaves them alone
+     * @param running the transactions whose coordinator is still working on the commit. Reporting a transaction keeps
+     *     the shard from treating the transaction as abandoned.
      * @param finished the transactions that all slots have applied, whose commit records can be deleted
      */
     record Heartbeat(int slot, List<TransactionId> running, List<TransactionId> finished)

@@ -9,14 +9,15 @@ import io.elastickv.embedded.internal.codec.Writable;
  *
  * @param beganMillis the start time of the transaction's first attempt; in a conflict, the younger transaction yields
  * @param primarySlot the slot in which the transaction is committed or aborted
- * @param deadlineMillis the log time of the primary slot after which the attempt cannot commit; the record of an abort
- *     is needed only until this time
+ * @param deadlineMillis the time after which the attempt cannot commit, measured by the log of the shard that records
+ *     the decision. The record of an abort is therefore needed only until this time.
  */
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
      * The number of low bits of the {@code random} field that may differ between the IDs of one transaction attempt. An
-     * attempt has several IDs, because its commit uses a different ID than the locks that it takes before the commit.
+     * attempt has several IDs, because the locks that are taken before the commit use a different ID than the commit
+     * itself.
      */
     public static final int PART_BITS = 12;
 

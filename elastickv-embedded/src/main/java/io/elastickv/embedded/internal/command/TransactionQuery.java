@@ -33,12 +33,15 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
     }
 
     /**
-     * Reads keys or a page of a range from one shard, and checks earlier reads against the same state (ADR 0044). The
-     * result is {@link TransactionAnswer.Found}, or {@link TransactionAnswer.Divided} if the shard does not own all
-     * slots from {@code slot} to {@code lastSlot}. Requires the third cluster version.
+     * Reads keys or a page of a range from one shard, and also checks whether earlier reads are still valid (ADR 0044).
+     * Both parts see the same state of the shard. Requires cluster version 3.
+     *
+     * <p>If the shard owns all slots from {@code slot} to {@code lastSlot}, the result is
+     * {@link TransactionAnswer.Found}. Otherwise the result is {@link TransactionAnswer.Divided}.
      *
      * @param keys the keys to read
-     * @param maxValueBytes the maximum total size of the values in the answer; other keys are only described
+     * @param maxValueBytes the maximum total size of the values in the answer. For the keys beyond this size, the
+     *     answer contains only metadata.
      * @param page the page to read, or null
      * @param changesAfter the version after which the answer should list the changed keys, or {@link #NO_VERSION}
      * @param asOfMillis the time by which the query judges expiry, or 0 if the query uses the leader's clock

@@ -26,8 +26,9 @@ public sealed interface TransactionResult extends CommandResult.OfService {
     }
 
     /**
-     * The shard does not own all slots of the command, and nothing was changed. The caller sends separate commands for
-     * the slots inside and outside the given range, which the shard owns and which contains the command's first slot.
+     * The shard does not own all slots of the command, and nothing was changed. The result names the shard's slot range
+     * that contains the command's first slot. The caller sends one new command for the slots inside that range, and
+     * separate commands for the other slots.
      */
     record Regroup(int firstSlot, int lastSlot) implements TransactionResult {
         public boolean contains(int slot) {

@@ -25,9 +25,12 @@ final class Admission {
     private static final int LARGE_BYTES = 64 << 10;
 
     /**
-     * The maximum number of patient operations in flight. Further patient operations wait in a queue. The limit is high
-     * enough to keep all shards busy, and low enough that a started operation finishes soon. A timeout therefore
-     * usually occurs in the queue, where the caller can be sure that the operation had no effect.
+     * The maximum number of patient operations in flight. A patient operation is one that waits in a queue when a limit
+     * is reached, instead of being rejected.
+     *
+     * <p>The limit is high enough to keep all shards busy, and low enough that a started operation finishes soon. A
+     * timeout therefore usually occurs while the operation is still queued. The caller can then be sure that the
+     * operation had no effect.
      */
     private static final int MAX_PATIENT = 4096;
 
@@ -45,8 +48,9 @@ final class Admission {
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
     private final Queue<Waiting> waitingLarge = new ConcurrentLinkedQueue<>();
     /**
-     * Counts the requests to drain the queues. The thread that raises the count from 0 to 1 drains the queues, also on
-     * behalf of the threads that arrive in the meantime.
+     * Ensures that only one thread at a time starts queued operations. Each thread that wants operations to be started
+     * increments this counter. The thread that raises the counter from 0 to 1 does the work, also for the threads that
+     * increment the counter in the meantime.
      */
     private final AtomicInteger drainRequests = new AtomicInteger();
 
@@ -56,8 +60,10 @@ final class Admission {
     }
 
     /**
-     * Admits the operation if there is capacity and the operation's queue is empty. Only a small operation that is not
-     * patient may overtake the queue. If large operations could overtake too, callers that are rejected and retry would
+     * Admits the operation if there is capacity and no other operation is waiting in the operation's queue.
+     *
+     * <p>As an exception, a small operation that would be rejected instead of queued may overtake the waiting
+     * operations. A large operation never overtakes, because callers that keep retrying large rejected operations would
      * starve the waiting operations.
      *
      * <p>Returns whether the operation was admitted.
@@ -145,8 +151,9 @@ final class Admission {
     /**
      * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
      *
-     * <p>The second step also covers a race. A rejected operation is counted briefly, which can keep a queued operation
-     * from being admitted. If no other operation finishes afterwards, only this method starts the queued operation.
+     * <p>Admitting here also repairs a race. An operation that is about to be rejected is briefly counted as in flight,
+     * which can make a queued operation appear not to fit. If no other operation finishes afterwards, nothing else
+     * would start the queued operation.
      */
     void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();

@@ -24,7 +24,8 @@ final class AnswerHandler implements Attempts.Outcomes {
     private static final Logger LOG = LoggerFactory.getLogger(AnswerHandler.class);
 
     /**
-     * The pause between the attempts of a large write that waits for a lock, in which other large writes can be sent.
+     * The pause between two attempts of a large write that is waiting for a lock. The pause lets this node send other
+     * large writes in the meantime.
      */
     private static final long LARGE_WRITE_PAUSE_NANOS = 20_000_000L;
 
@@ -172,9 +173,9 @@ final class AnswerHandler implements Attempts.Outcomes {
     }
 
     /**
-     * Records an expiry in the log and then repeats the query. The query has found a key that has expired by the
-     * leader's clock but not by the log time. Without the log entry, a replica with a slower clock could still return
-     * the key later.
+     * Advances the time in the shard's log, and then repeats a query. Called when the query has found a key that has
+     * expired by the leader's clock, but not by the latest timestamp in the log. Without the new log entry, a replica
+     * with a slower clock could still return the key later.
      */
     private void advanceTime(ShardOperation.Read read, long millis) {
         int asked = read.currentAttempt;
@@ -216,7 +217,8 @@ final class AnswerHandler implements Attempts.Outcomes {
     private void retry(ShardOperation operation, Status status, @Nullable String hint) {
         failures.note(operation, status, client.lastAsked());
         String leader = client.route().leader();
-        // Retry immediately only if another node has named the leader. An overloaded leader names itself.
+        // Retry immediately only if the responding node has named a different node as the leader. A node that names
+        // itself is an overloaded leader.
         boolean better = (status == Status.NOT_LEADER || status == Status.NOT_HERE)
                 && hint != null
                 && hint.equals(leader)

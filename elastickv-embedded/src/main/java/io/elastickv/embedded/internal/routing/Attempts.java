@@ -110,8 +110,13 @@ final class Attempts {
     }
 
     /**
-     * Passes the command to the local replica if that replica may be the leader. Otherwise sends the command to the
-     * leader or, if the leader is unreachable, to another replica that relays the command.
+     * Sends a command toward the shard's leader:
+     *
+     * <ul>
+     *   <li>If the local replica may be the leader, the command goes to the local replica.
+     *   <li>Otherwise the command goes to the leader.
+     *   <li>If the leader is unreachable, the command goes to another replica, which relays the command.
+     * </ul>
      */
     void write(ShardOperation.Write write, byte[] envelope, long timeoutNanos) {
         int attempt = write.currentAttempt;
@@ -158,8 +163,8 @@ final class Attempts {
             endpoint.group().wake();
         }
         String target = replicas.leaderOrNext(leader, write);
-        // If no leader is known, the target should name the leader instead of relaying, so that later commands go
-        // there.
+        // If no leader is known, do not ask the target to relay the command. The target then answers with the leader's
+        // name, so that later commands go directly to the leader.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(
@@ -185,8 +190,9 @@ final class Attempts {
     }
 
     /**
-     * Sends a query to the local replica if possible, and otherwise to another replica. Reads of a hot key (see
-     * {@link ShardRoute#relieved()}) rotate among the replicas. A query that needs the lock table goes to the leader.
+     * Sends a query to the local replica if possible, and otherwise to another replica. There are two special cases.
+     * Reads of a hot key rotate among all replicas (see {@link ShardRoute#relieved()}). A query that needs the leader's
+     * table of locks goes to the leader.
      */
     void read(ShardOperation.Read read, long timeoutNanos) {
         int attempt = read.currentAttempt;

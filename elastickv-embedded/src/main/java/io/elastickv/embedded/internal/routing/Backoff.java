@@ -30,9 +30,10 @@ final class Backoff {
     }
 
     /**
-     * Returns the delay after the given number of attempts at a shard. The delay normally doubles only once per pass
-     * over the shard's replicas, because the last replica that is asked may be the only one that knows the leader. If
-     * the leader is overloaded, the delay doubles with every attempt.
+     * Returns the delay before the next attempt, after {@code attempts} failed attempts at a shard.
+     *
+     * <p>Normally the delay doubles only after every replica of the shard has been tried once, because the last replica
+     * may be the only one that knows the leader. If the leader is overloaded, the delay doubles with every attempt.
      */
     long afterAttempt(int attempts, boolean overloaded) {
         return withJitter(

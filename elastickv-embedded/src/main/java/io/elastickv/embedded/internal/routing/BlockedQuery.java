@@ -12,8 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query that an intent has blocked at the leader. The query waits in the {@link LockTable}, and runs again when the
- * intent is gone. The query keeps its place in the table while it runs, which may be on another thread.
+ * A query that waits at the leader because a prepared transaction has locked one of the query's keys. The query waits
+ * in the {@link LockTable}, and runs again when the transaction has released the lock. While the query runs again,
+ * possibly on another thread, the query keeps its place in the table.
  */
 final class BlockedQuery implements LockRequest.Caller, QueryReply {
     private final LeaderQueue queue;
@@ -45,7 +46,7 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
         this.request = new LockRequest(LockRequest.Kind.READ, QueryFootprints.ofRead(query), terms, this);
     }
 
-    /** Waits for the intent that has blocked the query. Must be called on the event loop. */
+    /** Waits for the prepared transaction that has blocked the query. Must be called on the event loop. */
     void await(QueryResult.Blocked blocked) {
         lastResult = blocked;
         table.awaitIntent(request, blocked.blocker());
@@ -60,7 +61,8 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
     @Override
     public void answered(QueryResult result) {
         unlessDropped(() -> {
-            // Waiting cannot help if the same intent blocks the query again although the table does not find it.
+            // Wait again, except if the same transaction blocks the query a second time while the lock table does not
+            // know that transaction. Nothing would wake the query in that case.
             if (result instanceof QueryResult.Blocked again
                     && (!again.equals(lastResult) || table.hasIntent(again.blocker()))) {
                 await(again);
@@ -84,7 +86,10 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
         queue.scheduleTimers();
     }
 
-    /** Runs the step on the event loop, unless the table has dropped and answered the query while it was running. */
+    /**
+     * Runs the step on the event loop. The step is skipped if the lock table has meanwhile dropped the query and
+     * answered the caller.
+     */
     private void unlessDropped(Runnable step) {
         if (!loop.inLoop()) {
             loop.executeUnlessEnded(() -> runUnlessDropped(step));

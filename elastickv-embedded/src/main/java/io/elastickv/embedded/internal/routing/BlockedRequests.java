@@ -10,9 +10,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a request again after a pause if the result says that a transaction has blocked the request. Requests normally
- * wait in the leader's {@link LockTable} instead. They end up here if the leader runs the previous release, or if the
- * leader has just been elected and did not know of the transaction yet.
+ * Sends a request again after a pause if a transaction has blocked the request.
+ *
+ * <p>This class is only a fallback, because a blocked request normally waits in the leader's {@link LockTable}. The
+ * fallback is needed if the leader runs the previous release. It is also needed if the leader has just been elected and
+ * did not know of the transaction yet.
  */
 final class BlockedRequests<R> implements Completion<R> {
     private final Scheduler scheduler;

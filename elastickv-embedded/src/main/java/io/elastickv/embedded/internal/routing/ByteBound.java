@@ -16,8 +16,8 @@ final class ByteBound {
     }
 
     /**
-     * Reserves the given number of bytes if they fit, and returns whether they did. The caller must release a
-     * successful reservation later.
+     * Tries to reserve the given number of bytes, and returns false if the bytes do not fit. After a successful
+     * reservation, the caller must release the bytes later.
      */
     boolean take(int bytes) {
         long total = held.addAndGet(bytes);

@@ -4,7 +4,8 @@ import io.elastickv.api.SlotRange;
 import java.util.List;
 
 /**
- * A statement that a shard owned certain slots at a given ownership epoch.
+ * A statement that a shard owned certain slots at a given epoch. The epoch is the version of the shard's slot
+ * assignment.
  *
  * <p>If two claims cover the same slot, the claim with the larger epoch wins. This rule is safe only if claims describe
  * committed ownership, never planned ownership. A claim may be partial: the shard may also own slots that the claim
@@ -13,8 +14,8 @@ import java.util.List;
  * @param shard the shard's ID
  * @param epoch the ownership epoch, which increases when the shard's slots change
  * @param slots some or all of the slots that the shard owns
- * @param replicas the nodes that are known to have a replica; if the list is empty, the router assumes the replicas of
- *     the previous owner of the first slot
+ * @param replicas the nodes that are known to have a replica of the shard. If the list is empty, the router assumes the
+ *     same nodes as for the shard that previously owned the first slot.
  */
 public record Claim(int shard, long epoch, List<SlotRange> slots, List<String> replicas) {
 

@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ensures that a shard applies each command exactly once (Ongaro's dissertation, section 6.3). Every command has a
- * sequence number, which its retries repeat, and the state machine answers a repeated command with the first result. A
- * command also states below which sequence number all results have arrived, so that the shard can discard those
- * results.
+ * Ensures that a shard applies each command exactly once (Ongaro's dissertation, section 6.3). Every command gets a
+ * sequence number, and a retry carries the same number. The state machine answers a retry with the stored result of the
+ * first attempt.
+ *
+ * <p>Each command also tells the shard up to which sequence number the client has received all results. The shard can
+ * then discard those results.
  *
  * <p>Sessions are opened and closed with ordinary commands. Must be used on the event loop of the shard's client.
  */
@@ -85,7 +87,10 @@ final class ClientSession {
                 }));
     }
 
-    /** Opens a session at the new owner of some of the slots, if this shard has an open session. */
+    /**
+     * Opens a session in advance at another shard, which has taken over some of this shard's slots. Does nothing unless
+     * this node has an open session at this shard.
+     */
     void prepare(ClientSession next) {
         if (window.isOpen()) {
             next.loop.executeUnlessEnded(next::open);
@@ -153,8 +158,8 @@ final class ClientSession {
     }
 
     /**
-     * Assigns a sequence number if the command needs one. Returns false if the command has to wait for a session with
-     * room.
+     * Assigns a sequence number to the command if the command needs one. Returns false if the command has to wait,
+     * because no session is open or the session has too many commands in flight.
      */
     boolean number(ShardOperation.Write write) {
         if (write.sessionId != 0
@@ -231,7 +236,10 @@ final class ClientSession {
         }
     }
 
-    /** Prepares a command for another shard. The command keeps its number only if it may have been applied. */
+    /**
+     * Prepares a command for being sent to another shard. If the command may already have been applied, the command
+     * keeps its sequence number, so that the other shard can detect the duplicate. Otherwise the number is released.
+     */
     void sendAway(ShardOperation.Write write) {
         if (!write.maybeApplied) {
             giveBack(write);

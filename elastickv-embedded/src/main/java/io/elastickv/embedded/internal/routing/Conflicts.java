@@ -11,25 +11,29 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether a request in the {@link LockTable} proceeds, waits or yields. The rules exclude deadlocks, also
- * across shards (ADR 0042):
+ * Decides whether a request in the {@link LockTable} proceeds, waits or yields. To yield means to give up in favor of
+ * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>A prepare or a commit whose transaction may hold locks waits only for the intents, prepares and commits of
- *       younger transactions. Every chain of such requests therefore ends, and any other request may wait for them.
- *   <li>Key locks are taken in the order of the shards' slots. A request that is out of this order never waits for a
- *       key lock.
- *   <li>A plain write holds nothing but its place in the queue, so it may wait for anything.
+ *   <li>If a transaction may already hold locks, its prepare or commit waits only for younger transactions: for their
+ *       prepared writes (intents), prepares and commits. Such waits cannot form a cycle, so any other request may
+ *       safely wait for a prepare or commit.
+ *   <li>A transaction takes its key locks shard by shard, in ascending order of the slots. A request that breaks this
+ *       order never waits for a key lock.
+ *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other
+ *       request.
  * </ul>
  *
- * A request that must not wait for a conflicting request overtakes that request if its own transaction is older, and
- * yields otherwise. Not thread-safe.
+ * If the rules forbid a request to wait for a conflicting request, the ages of the two transactions decide. The request
+ * of the older transaction goes ahead of the conflicting request. The request of the younger transaction gives up. This
+ * class is not thread-safe.
  */
 final class Conflicts {
 
     /**
-     * The lifetime of a key lock, which is also the longest time for which key locks and other waiters can delay a
-     * plain write. The documented limit of two seconds includes the time to replicate the write.
+     * The lifetime of a key lock. This is also the longest time for which key locks and other waiting requests can
+     * delay a plain write. The documentation promises two seconds, which leaves the remainder for replicating the
+     * write.
      */
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
 
@@ -67,7 +71,10 @@ final class Conflicts {
     /** The waiting writes and lock requests. */
     final FootprintIndex waiters = new FootprintIndex();
 
-    /** The requests that wait for a stuck transaction. They may wait for long, so no request queues behind them. */
+    /**
+     * The requests that wait for a stuck transaction, which is a transaction that the leader has failed to commit or
+     * abort. These requests may wait for a long time, so new requests do not queue behind them.
+     */
     final FootprintIndex parked = new FootprintIndex();
 
     /** The waiting queries that hold back new transactions. */
@@ -126,8 +133,8 @@ final class Conflicts {
                 waiter = readers.predecessor(request);
             }
             if (waiter != null) {
-                // A write that has waited longer than the maximum delay is stuck behind an intent,
-                // and must not stall other writes.
+                // Do not wait for a write that has already waited longer than the maximum delay. That write is stuck
+                // behind a prepared transaction, and must not stall other writes.
                 long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
                 if (maxNanos > 0) {
                     return new WaitFor(waiter, maxNanos);

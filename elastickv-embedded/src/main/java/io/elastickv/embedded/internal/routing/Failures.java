@@ -48,7 +48,8 @@ public final class Failures {
             }
             case NOT_HERE -> operation.lastProblem = "the request reached a node that has no replica";
             case WAITING -> {
-                // For a transaction, running out of time in the queue for its key locks is contention.
+                // If a transaction times out while waiting for its key locks, report an overload, because the cause is
+                // contention.
                 operation.overloaded =
                         operation instanceof ShardOperation.Read read && read.query instanceof KeyLockQuery;
                 operation.lastProblem = "a key is locked by a transaction that was not committed or aborted in time;"

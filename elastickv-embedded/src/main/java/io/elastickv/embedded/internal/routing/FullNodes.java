@@ -17,9 +17,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the nodes that have reported that their memory is full. A replica cannot reject a committed log entry. The
- * caller's node therefore rejects a write beforehand if the shard has a replica on a full node, unless the write only
- * deletes data. This class is thread-safe.
+ * Tracks the nodes that have reported that their memory is full. This class is thread-safe.
+ *
+ * <p>A full replica cannot reject a log entry that is already committed, so writes must be stopped earlier. If a shard
+ * has a replica on a full node, the caller's node rejects the writes to that shard before sending them. Writes that
+ * only delete data are still allowed.
  */
 public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -84,7 +86,8 @@ public final class FullNodes {
             return leavesValue(batch);
         }
         if (command instanceof Command.Put put) {
-            // A put that can only replace a longer value releases memory, as a removal does.
+            // A put is allowed if its condition ensures that it replaces a longer value. Such a put frees memory, like
+            // a delete.
             return !(put.condition() instanceof Precondition.ValueIs old && put.value().length < old.value().length);
         }
         return command instanceof Command.PutAll
@@ -97,8 +100,8 @@ public final class FullNodes {
     private static boolean leavesValue(Command.AtomicBatch batch) {
         Set<ByteBuffer> written = new HashSet<>();
         for (Command.Step step : batch.steps()) {
-            // The stored result of a function call is small and expires. That system entry must not
-            // prevent a function from deleting keys on a full node.
+            // Ignore the internal entry that stores the result of a function call. The entry is small and expires, and
+            // must not prevent a function from deleting keys on a full node.
             if (stores(step) && !ReservedKeys.isSystem(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {

@@ -28,8 +28,8 @@ final class KeyRelief {
      */
     static final double SHARE = 0.5;
     /**
-     * The approximate measured cost of a write apart from applying it: receiving the request, logging it, replicating
-     * it and responding.
+     * The approximate time that a leader spends on one write, excluding the time to apply the write. The value was
+     * measured, and covers receiving, logging, replicating and answering the request.
      */
     private static final double NANOS_PER_WRITE = 10_000;
     /**
@@ -42,9 +42,11 @@ final class KeyRelief {
 
     private static final double MIN_WRITES_PER_SECOND = 10;
     /**
-     * The maximum factor by which the estimated cost of a write may grow from one second to the next. The measurement
-     * includes unrelated work on the machine, which distorts the result more when there are fewer writes. Without this
-     * cap, a higher estimate would admit fewer writes, which would raise the estimate again.
+     * The maximum factor by which the estimated cost of a write may grow from one second to the next.
+     *
+     * <p>The cap prevents a feedback loop. The measured time includes unrelated work on the machine, so the cost per
+     * write looks higher when there are fewer writes. A higher estimate would admit fewer writes, which would raise the
+     * estimate again.
      */
     private static final double MAX_COST_GROWTH = 1.1;
     /** The capacity of a bucket, in seconds' worth of tokens. This capacity lets short bursts pass. */
@@ -125,7 +127,8 @@ final class KeyRelief {
             return takeAny(batch.steps().stream().map(Command.Step::key).toList(), nowNanos);
         } else if (command instanceof TransactionCommand.CommitSlots commit
                 && commit.preparedSlots().isEmpty()) {
-            // A commit with prepared slots is never delayed, because the commit holds locks.
+            // Never delay the commit of a transaction that has prepared other slots, because the transaction holds
+            // locks until it commits.
             return takeAny(
                     commit.parts().stream()
                             .flatMap(part -> part.batch().steps().stream())

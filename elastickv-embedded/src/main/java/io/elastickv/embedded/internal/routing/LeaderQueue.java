@@ -28,13 +28,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a replica to its {@link LockTable}. Passes commands, blocked queries and lock requests through the table
- * while the replica is the leader, and turns the table's decisions into proposals and answers. Must be used on the
- * shard's event loop.
+ * Connects a replica to its {@link LockTable}. While the replica is the leader, commands, blocked queries and lock
+ * requests pass through the table, where they may have to wait. When the table has decided on a request, this class
+ * proposes or answers the request. Must be used on the shard's event loop.
  */
 final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
 
-    /** The number of low bits of a ticket that count requests. The other bits hold the leader's term. */
+    /**
+     * The number of low bits of a ticket that hold a request counter. The other bits hold the leader's term. A ticket
+     * is the number that identifies a request's place in the queue.
+     */
     private static final int TICKET_BITS = 36;
 
     private static final long NOT_LEADING = -1;
@@ -44,7 +47,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     private final ShardStateMachine machine;
     private final LockTable table;
 
-    /** Identifies the state to which the table's contents belong, without keeping a replaced state in memory. */
+    /**
+     * Identifies the shard state for which the lock table was filled, so that a replaced state can be detected. The
+     * reference is weak so that a replaced state can be garbage collected.
+     */
     private WeakReference<Intents> knownIntents = new WeakReference<>(null);
 
     private long term = NOT_LEADING;
@@ -55,7 +61,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     /** Counts the proposals whose keys the table does not track. */
     private long plainWrites;
 
-    /** The value of {@link #plainWrites} up to which all those proposals are known to have ended. */
+    /** The number of proposed plain writes, counted like {@link #plainWrites}, that are all known to have ended. */
     private long settledPlainWrites;
 
     LeaderQueue(Replica group, ShardStateMachine machine) {
@@ -145,8 +151,8 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     }
 
     /**
-     * Lets a blocked query wait for the intent. A follower returns the result {@code blocked} instead, and the client
-     * then asks the leader.
+     * Lets a query wait for the prepared transaction that has blocked the query. Only the leader can hold waiting
+     * queries. A follower returns the result {@code blocked} instead, and the client then asks the leader.
      *
      * @param run runs the query again
      */
@@ -234,10 +240,16 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * Handles a command whose transaction must yield. A client that has sent no {@link WaitTerms} does not
-         * understand a conflict response and expects a command result. Its command is therefore proposed anyway,
-         * because an earlier attempt may have been applied and only the log has the true result. A prepare of cluster
-         * version 2 is answered directly, because its client reacts by aborting the transaction in all slots.
+         * Handles a command whose transaction must give up in favor of another transaction. A client that has sent
+         * {@link WaitTerms} gets a conflict response. Other clients do not understand that response and expect a
+         * command result:
+         *
+         * <ul>
+         *   <li>A prepare of cluster version 2 is answered directly as blocked. This is safe because the client reacts
+         *       by aborting the transaction in all slots.
+         *   <li>Any other command is proposed despite the conflict. An earlier attempt may have been applied, so only
+         *       the log can give the true result.
+         * </ul>
          */
         @Override
         public void yieldTo(Blocker blocker) {
@@ -327,8 +339,8 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * Grants the locks once all earlier writes to the keys have been applied. If the lock holder read the keys
-         * sooner, its commit would fail.
+         * Grants the locks once all earlier writes to the keys have been applied. If the locks were granted sooner, the
+         * transaction could read outdated values, and its commit would fail.
          */
         @Override
         public void proceed(LockRequest request) {

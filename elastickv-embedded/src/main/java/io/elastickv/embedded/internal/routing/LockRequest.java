@@ -10,17 +10,25 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An entry of the {@link LockTable}: a request that waits for keys or holds them. Only the table modifies it. */
+/**
+ * An entry of the {@link LockTable}. The entry represents a request that waits for keys or holds locks on keys. Only
+ * the table modifies the entry.
+ */
 final class LockRequest {
 
-    /** The estimated heap size of an entry, and again of each of its keys in an index. */
+    /**
+     * The estimated heap size of one entry. The same amount is added for each of the entry's keys, because the keys are
+     * indexed.
+     */
     private static final int OVERHEAD_BYTES = 256;
 
     /** Determines which conflict rules apply to a request; see {@link Conflicts}. */
     enum Kind {
         /** A write whose caller holds no locks, such as a put or the commit of a transaction in one shard. */
         WRITE,
-        /** A command that creates intents. Its transaction may hold locks in other shards. */
+        /**
+         * The prepare of a two-phase commit, which locks keys. The transaction may already hold locks in other shards.
+         */
         PREPARE,
         /** The commit of a transaction that holds locks. */
         COMMIT,
@@ -88,7 +96,10 @@ final class LockRequest {
     @Nullable
     FootprintIndex index;
 
-    /** The set that contains the request while the request waits for another request or for an intent. */
+    /**
+     * The set of waiters that contains this request, while the request waits for another request or for a prepared
+     * transaction.
+     */
     @Nullable
     Set<LockRequest> waitsIn;
 

@@ -23,13 +23,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The requests that wait for keys at the leader of a shard, and the key locks that the leader has granted (ADR 0042).
  *
- * <p>Every waiting request waits for exactly one obstacle, which is either another request or the intents of one
- * transaction. When the obstacle goes away, {@link Conflicts} decides on the request again. A request that has
- * conflicting predecessors waits for the last of them, so the waiters of a key form a chain, and an event wakes only
- * the head of the chain.
+ * <p>Every waiting request waits for exactly one obstacle. The obstacle is either another request or a prepared
+ * transaction that has locked keys. When the obstacle goes away, {@link Conflicts} decides again whether the request
+ * may proceed.
  *
- * <p>The table is not replicated, and only determines when a command is proposed. The state machine still rejects a
- * command that conflicts with an intent, so losing the table costs only time. Must be used on the shard's event loop.
+ * <p>If a request conflicts with several earlier requests, the request waits for the last of those. The requests for a
+ * key thus form a chain, and a release wakes only the first request of the chain.
+ *
+ * <p>The table is not replicated, and only determines when a command is proposed. Correctness does not depend on the
+ * table, because the state machine itself rejects a command whose keys a prepared transaction has locked. Losing the
+ * table therefore costs only time. Must be used on the shard's event loop.
  */
 final class LockTable {
 
@@ -97,8 +100,9 @@ final class LockTable {
     }
 
     /**
-     * Returns the transactions whose intents conflict with a waiting request. A waiting prepare or commit does not
-     * count, because a slow commit is no reason to abort another slow commit.
+     * Returns the prepared transactions whose locks keep a request waiting. The leader may abort these transactions. A
+     * waiting prepare or commit does not count as such a request, because one slow commit is no reason to abort
+     * another.
      */
     Set<TransactionId> blockingTransactions() {
         Set<TransactionId> blocking = new HashSet<>();
@@ -110,7 +114,8 @@ final class LockTable {
                         .forEach(blocker -> blocking.add(blocker.transaction()));
             }
         }
-        // The footprint of a query does not always contain the key that has blocked the query.
+        // Also add the transactions for which queries are waiting. The search above can miss them, because the keys
+        // recorded for a query do not always include the key that blocked the query.
         intentWaiters.forEach((transaction, waiters) -> {
             if (waiters.stream().anyMatch(waiter -> waiter.kind == Kind.READ)) {
                 blocking.add(transaction);
@@ -136,11 +141,12 @@ final class LockTable {
     }
 
     /**
-     * Lets a query wait for the intent that has blocked it. The query's caller is told to proceed when the intent is
-     * gone, and must then call either this method again or {@link #remove}.
+     * Lets a query wait for the prepared transaction that has blocked the query. When the transaction has released its
+     * locks, the query's caller is told to proceed. The caller must then call this method again if the query is blocked
+     * again, and must call {@link #remove} otherwise.
      *
-     * <p>Most queries succeed after one wait. A query that is blocked again holds back new transactions on its keys,
-     * because their intents could otherwise overlap forever.
+     * <p>Most queries succeed after one wait. If a query is blocked a second time, new transactions on the query's keys
+     * must wait behind the query. Otherwise a series of overlapping transactions could block the query forever.
      */
     void awaitIntent(LockRequest query, Blocker blocker) {
         if (query.ticket == WaitTerms.NO_TICKET) {
@@ -179,8 +185,8 @@ final class LockTable {
     }
 
     /**
-     * Releases the key locks that a transaction attempt holds in this shard. The prepares and lock requests that are
-     * still waiting under this ID must yield, because their locks would never be released.
+     * Releases the key locks that a transaction attempt holds in this shard. Prepares and lock requests that are still
+     * waiting under the same ID are refused too. If they were granted later, nobody would release their locks.
      */
     void unlock(TransactionId attempt) {
         List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);
@@ -197,7 +203,8 @@ final class LockTable {
     /**
      * Drops all requests and locks, and refuses the waiting requests.
      *
-     * @param firstTicket a lower bound for future tickets, which keeps the tickets of different leaders apart
+     * @param firstTicket the lowest ticket (the ID of a place in the queue) to issue from now on. The bound keeps
+     *     different leaders from issuing the same ticket.
      */
     void reset(long firstTicket) {
         requests.skipTicketsBelow(firstTicket);
@@ -250,8 +257,9 @@ final class LockTable {
     }
 
     /**
-     * Wakes the requests that wait for a transaction. This method is called while a command is being applied, so the
-     * requests proceed only with the next call that changes the table.
+     * Wakes the requests that wait for a transaction which has released its locks. This method is called while a
+     * command is being applied, so the requests do not proceed immediately. The requests proceed during the next call
+     * that changes the table.
      */
     void intentRemoved(TransactionId transaction) {
         Set<LockRequest> waiters = intentWaiters.remove(transaction);
@@ -271,7 +279,10 @@ final class LockTable {
         }
     }
 
-    /** Decides on the undecided requests in arrival order. Callers may re-enter the table, so this must not nest. */
+    /**
+     * Decides, in arrival order, whether each undecided request proceeds, waits or gives up. A request's callback may
+     * call back into the table. A nested call of this method must therefore not start a second loop.
+     */
     private void decideAll() {
         if (deciding) {
             return;

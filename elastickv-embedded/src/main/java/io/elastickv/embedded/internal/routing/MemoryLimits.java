@@ -7,10 +7,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The limits on the heap memory that a node uses for in-flight requests of its callers and of other nodes.
  *
- * <p>The bytes of a write are copied to several places: the request, the log, the messages to the followers and the
- * state machine. All copies must fit into the heap next to the memory that the node and the application need for
- * themselves. The limits therefore scale with the heap size, up to the values that are needed to keep a network or a
- * disk busy.
+ * <p>The limits scale with the heap size, because the bytes of each write are copied to several places. There are
+ * copies in the request, the log, the messages to the followers and the state machine. All copies must fit into the
+ * heap beside the memory that the node and the application need anyway.
+ *
+ * <p>Even with a large heap, the limits do not grow beyond the values that are needed to keep a network or a disk busy.
  *
  * @param pendingBytes the limit for the keys and values in the operations of this node's callers
  * @param forwardedBytes the limit for the requests from other nodes that this node is serving

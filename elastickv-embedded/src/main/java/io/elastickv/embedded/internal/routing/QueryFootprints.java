@@ -29,7 +29,7 @@ final class QueryFootprints {
         return new Footprint(acquire.owner(), keys, List.of(), false);
     }
 
-    /** Returns the keys and ranges in which an intent can block the query. */
+    /** Returns the keys and ranges in which the locks of a prepared transaction can block the query. */
     static Footprint ofRead(Query query) {
         if (query instanceof Query.Get get) {
             return Footprint.ofKeys(null, List.of(get.key()), false);

@@ -8,10 +8,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns positions and tickets to the requests of a {@link LockTable}. Not thread-safe.
+ * Assigns two numbers to each request of a {@link LockTable}: the request's position in the queue, and a ticket with
+ * which a retry can take over that position. Not thread-safe.
  *
- * <p>Requests are in arrival order, except that a lock request counts as having arrived when its transaction began.
- * Otherwise a transaction would hold its locks in one shard while it waits at the back of the next shard's queue.
+ * <p>Requests are normally queued in arrival order. A transaction's lock request is an exception, and is queued as if
+ * it had arrived when the transaction began. Without this exception, a transaction would hold locks in one shard while
+ * waiting at the back of the next shard's queue.
  */
 final class QueueOrder {
     private final NavigableMap<Long, LockRequest> bySequence = new TreeMap<>();

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** Chooses the replica for an attempt. Must be used on the event loop of the shard's client. */
 final class ReplicaChooser {
 
-    /** An unreachable leader is still tried at this interval, because its connection may only be new. */
+    /**
+     * One in this many attempts goes to the leader even if the leader appears unreachable. A leader can appear
+     * unreachable merely because the connection is new.
+     */
     private static final int ATTEMPTS_PER_SILENT_LEADER = 4;
 
     private final String self;
@@ -29,7 +32,10 @@ final class ReplicaChooser {
         return lastTarget == null ? self : lastTarget;
     }
 
-    /** A long poll waits at the leader, because the followers of a quiet shard learn of a commit much later. */
+    /**
+     * Returns the node that should preferably answer a read. A long poll goes to the leader, because the followers of a
+     * quiet shard learn of a commit much later than the leader.
+     */
     @Nullable
     String preferredReader(ShardOperation.Read read) {
         return LongPoll.mayWait(read.query) ? reachableLeader() : readerOfRelieved(read);

@@ -16,9 +16,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of API calls through the {@link Router}. If the node has reached its admission limits, the
- * requests of blocking callers wait for capacity until their deadline. The number of waiting requests is bounded by the
- * number of caller threads. Other requests are rejected. This class is thread-safe.
+ * Sends the requests of API calls through the {@link Router}. This class is thread-safe.
+ *
+ * <p>The node limits the requests in flight. When a limit is reached, a request of the asynchronous API is rejected,
+ * whereas a request of a blocking caller waits until its deadline. Waiting is safe for blocking callers, because the
+ * number of caller threads bounds the number of waiting requests.
  */
 public final class Requests {
 
@@ -139,8 +141,8 @@ public final class Requests {
                 slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
-            // A request that waits for other requests must not occupy the admission capacity that
-            // those requests need.
+            // This request waits for other requests, so it must not count toward the node's limits. Otherwise it could
+            // use up the capacity that those other requests need.
             boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
             submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
             return;
@@ -164,9 +166,9 @@ public final class Requests {
     }
 
     /**
-     * Sends a linearizable query about several slots to their common owner. If the slots no longer have the same owner,
-     * the result is {@link QueryResult.WrongShard}, and the route table has been updated. Must be called through
-     * {@link #whenOpen}.
+     * Sends a linearizable query about several slots to the shard that owns all these slots. If some of the slots have
+     * moved to another shard, the route table is updated and the result is {@link QueryResult.WrongShard}. Must be
+     * called through {@link #whenOpen}.
      *
      * @param dividedBy the table according to which {@code owner} owns the slots, or null if ownership does not matter
      */

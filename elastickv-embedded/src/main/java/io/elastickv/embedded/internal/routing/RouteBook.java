@@ -13,9 +13,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects claims of slot ownership and builds route tables from them. This class is not thread-safe.
  *
- * <p>Claims may arrive in any order, late or repeatedly, and may cover only some of a shard's slots. The owner of a
- * slot is the shard whose claim for that slot has the largest epoch. Even an outdated claim is useful, because the
- * previous owner of a slot is the best shard to ask for the current owner.
+ * <p>A claim states that a shard owned some slots at a certain epoch, which is a version number of the ownership. For
+ * each slot, the claim with the largest epoch determines the owner. Claims may arrive in any order, late or repeatedly,
+ * and may cover only some of a shard's slots.
+ *
+ * <p>Even an outdated claim is useful, because the previous owner of a slot is the best shard to ask for the current
+ * owner.
  *
  * <p>Ownership is stored as runs of consecutive slots, not per slot. Building a table must be fast, because a table is
  * built while a split is being applied and callers are waiting.
@@ -42,8 +45,9 @@ final class RouteBook {
     /**
      * Records the given claims.
      *
-     * @return whether the route table has changed, which means that a slot has a new owner or a later epoch; a later
-     *     epoch counts as a change because other nodes need that epoch to accept the ownership
+     * @return whether the route table has changed, meaning that some slot has a new owner or a later epoch (ownership
+     *     version). A later epoch alone counts as a change, because other nodes accept an owner only if they are told a
+     *     recent enough epoch.
      */
     boolean learn(Collection<Claim> claims) {
         boolean changed = false;

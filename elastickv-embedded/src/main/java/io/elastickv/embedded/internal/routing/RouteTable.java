@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RouteTable {
 
-    /** Consecutive slots, the shard that owns them, and the ownership epoch at which the shard claimed them. */
+    /**
+     * A range of consecutive slots with the owning shard. The epoch is the version of the shard's slot assignment in
+     * which the shard owned the range.
+     */
     public record Run(int first, int last, ShardRoute owner, long epoch) {
 
         /** Returns this run as a claim that can be sent to other nodes. */

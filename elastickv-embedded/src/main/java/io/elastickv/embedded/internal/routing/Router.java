@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * Accepts operations from any thread and passes each operation to the {@link ShardClient} of the shard that owns the
  * operation's slot.
  *
- * <p>Until the cluster has formed, operations wait, at most until their deadlines. When the router learns that slots
- * have moved, for example in a split or a merge, it replaces the whole route table. This class is thread-safe.
+ * <p>An operation that arrives before the cluster has formed waits, but not beyond its deadline. When slots move, for
+ * example in a split or a merge, the router replaces the whole route table. This class is thread-safe.
  */
 public final class Router implements Routes {
 
@@ -192,8 +192,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Sets the listener that is notified when the route table is stale: a shard has responded that it does not own a
-     * slot, and the new owner is unknown. The listener receives the slot and should look up the owner.
+     * Sets the listener that is notified when the route table is out of date. The router notices this when a shard
+     * denies owning a slot and the new owner is unknown. The listener receives the slot and should look up the owner.
      *
      * <p>The listener runs on an event loop for every such response. The listener must not block and should rate-limit
      * its lookups.
@@ -404,8 +404,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Fails the operations whose deadline has passed while they waited for the cluster to form, for a cluster version
-     * or for admission. Must be called periodically.
+     * Fails the waiting operations whose deadline has passed. Must be called periodically. An operation may be waiting
+     * for the cluster to form, for a cluster version to become active, or for capacity on this node.
      *
      * @param nowNanos the current value of the monotonic clock
      * @param problem describes why the cluster has not formed yet
@@ -417,8 +417,13 @@ public final class Router implements Routes {
     }
 
     /**
-     * Runs {@code start} as soon as the router has a route table. Fails {@code completion} instead if the deadline
-     * passes, too many operations are waiting, or the router shuts down.
+     * Runs {@code start} as soon as the router has a route table. In these cases, {@code completion} fails instead:
+     *
+     * <ul>
+     *   <li>The deadline passes first.
+     *   <li>Too many operations are already waiting.
+     *   <li>The router shuts down.
+     * </ul>
      */
     void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
         if (refusal == null && table != null) {

@@ -63,13 +63,21 @@ final class RouterProtocol {
         UNKNOWN(4),
         /** The request could not be understood. */
         MALFORMED(5),
-        /** Not proposed: the node has no replica of the shard, or none that may serve yet. */
+        /**
+         * The request was not proposed, because the node has no replica of the shard that is ready to serve requests.
+         */
         NOT_HERE(6),
         /** Had no effect: the shard does not own the slot. */
         WRONG_SHARD(7),
-        /** Not proposed: the request is still waiting in the leader's queue. Sent only for a request with terms. */
+        /**
+         * The request was not proposed and is still waiting in the leader's queue. Sent only if the request contained
+         * {@link WaitTerms}.
+         */
         WAITING(8),
-        /** Not proposed: the command's transaction has to yield. Sent only for a request with terms. */
+        /**
+         * The command was not proposed, because its transaction must give up in favor of another transaction. Sent only
+         * if the request contained {@link WaitTerms}.
+         */
         CONFLICT(9);
 
         private static final Status[] BY_CODE = values();

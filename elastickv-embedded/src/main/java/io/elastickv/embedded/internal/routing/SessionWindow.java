@@ -9,13 +9,18 @@ import org.jspecify.annotations.Nullable;
  * retries. The window holds the current client session, the session's unanswered commands in sequence order, and the
  * commands that wait for a number. Only the shard's {@link ShardClient} uses an instance.
  *
- * <p>A command that moves to another shard with its number stays in this window until the command finishes there. A
- * command that was definitely not applied releases its number, and gets a new number when it is retried.
+ * <p>A command may be rerouted to another shard and keep its sequence number. Such a command stays in this window until
+ * the command finishes at the other shard.
  *
- * <p>A session limits the distance between its oldest unanswered number and its newest number. A single command whose
- * outcome stays unknown for a long time would therefore eventually block all new commands. To prevent that, a new
- * session replaces a full session in which only few commands are still unanswered. The replaced session ends when its
- * last command finishes.
+ * <p>A command that was definitely not applied releases its sequence number. The retry of that command gets a new
+ * number.
+ *
+ * <p>A session is <em>full</em> when the distance from its oldest unanswered sequence number to its newest number
+ * reaches a limit. A single command that stays unanswered for a long time can therefore make the session full and block
+ * all new commands.
+ *
+ * <p>If a session is full although only a few of its commands are unanswered, a new session takes over the new
+ * commands. The old session ends when its last command finishes.
  */
 final class SessionWindow {
 
@@ -24,7 +29,10 @@ final class SessionWindow {
      * that the state machine keeps for the session.
      */
     private static final int MAX_COMMANDS = 16_384;
-    /** The additional span for commands that release locks, because a full session's commands may wait for them. */
+    /**
+     * The number of extra sequence numbers that only commands which release locks may use. The commands that fill a
+     * session may be waiting for those locks, so a release must be possible even in a full session.
+     */
     private static final int RESERVED_COMMANDS = 4_096;
     /** A full session is replaced by a new session if fewer than this many of its commands are in flight. */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;

@@ -12,13 +12,17 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's operations to one shard, and retries them until they have a result. The client runs on the event
- * loop of the local replica if there is one, so that a command for a local leader changes threads only once.
+ * Sends this node's operations to one shard, and retries each operation until there is a result.
  *
- * <p>If an operation's slot moves to another shard, the operation continues there (ADR 0014). A command that may have
- * been applied keeps its session and sequence number, because the new owner has a copy of the session's results. Such a
- * command stays in the session's window until it ends, so that no other command acknowledges it. A command that has
- * certainly not been applied gets a new number at the new shard.
+ * <p>If this node has a replica of the shard, the client runs on that replica's event loop. A command for a local
+ * leader then needs only one handoff between threads.
+ *
+ * <p>If an operation's slot moves to another shard, the operation continues at the new shard (ADR 0014). A command that
+ * has certainly not been applied gets a new sequence number there.
+ *
+ * <p>A command that may already have been applied keeps its session and sequence number when it moves. The new shard
+ * has a copy of the session's results and can thus detect the duplicate. Until the command ends, the old session counts
+ * the command as unanswered, so that the stored result is not acknowledged and discarded.
  */
 final class ShardClient implements EventLoop.Ticker {
 
@@ -228,9 +232,9 @@ final class ShardClient implements EventLoop.Ticker {
     }
 
     /**
-     * Moves the operations whose slots now belong to other shards. An operation with a pending attempt stays until the
-     * attempt ends, because the answer usually shows whether the operation had an effect. Must be called on the event
-     * loop.
+     * Moves operations to other shards if their slots have moved. An operation that is waiting for an answer from this
+     * shard is moved only after that attempt has ended. The answer is worth waiting for, because it usually shows
+     * whether the operation had an effect. Must be called on the event loop.
      */
     void routesChanged() {
         for (ShardOperation operation : pending.all()) {
@@ -322,8 +326,8 @@ final class ShardClient implements EventLoop.Ticker {
     }
 
     /**
-     * Lets the attempts at the former leader, which may be dead or cut off, time out early. Sessions make the retries
-     * safe. May be called from any thread.
+     * Shortens the timeout of the attempts that were sent to the former leader, which may be dead or cut off. Retrying
+     * early is safe, because client sessions detect duplicates. May be called from any thread.
      */
     void leaderLearned() {
         loop.executeUnlessEnded(() -> pending.leaderChanged(route.leader()));

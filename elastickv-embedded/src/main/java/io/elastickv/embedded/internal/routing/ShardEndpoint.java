@@ -130,7 +130,10 @@ public final class ShardEndpoint {
         }
     }
 
-    /** Runs a query once the replica has reached the read index, and lets the query wait if an intent blocks it. */
+    /**
+     * Runs a query once the replica has reached the read index. If a prepared transaction has locked one of the query's
+     * keys, the query waits for that transaction.
+     */
     private final class LinearizableRead implements ReadCallback, QueryReply {
         private final Query query;
         private final WaitTerms terms;

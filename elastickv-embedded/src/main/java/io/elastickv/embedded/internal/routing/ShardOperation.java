@@ -39,7 +39,10 @@ abstract class ShardOperation {
     ShardOperation next;
 
     int attempts;
-    /** The number of attempts at the current shard since the last answer that the operation is waiting. */
+    /**
+     * The number of attempts at the current shard. The count restarts whenever the leader answers that the operation is
+     * still waiting in its queue.
+     */
     int attemptsHere;
     /** How often the current shard has answered that it does not own the slot. */
     int misses;
@@ -89,16 +92,25 @@ abstract class ShardOperation {
         long sequence;
         /** Whether an earlier attempt has an unknown outcome. */
         boolean maybeApplied;
-        /** Whether only the log may report a conflict, because an earlier attempt may have been applied. */
+        /**
+         * Whether the command must be proposed even if the leader sees a conflict. An earlier attempt may have been
+         * applied, so only the log can give the true result.
+         */
         boolean needsResultFromLog;
-        /** The size of a command that the admission counts only as part of a {@link Reservation}, or 0. */
+        /**
+         * The size of the command if a {@link Reservation} covers the command, so that the node's limits do not count
+         * the command separately. Otherwise 0.
+         */
         int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */
         int sendingBytes;
         /** The session that numbered the command. The command may have moved to another shard since. */
         @Nullable
         ClientSession home;
-        /** The acknowledgement that the command carries after it has moved to another shard. */
+        /**
+         * The sequence number below which the command acknowledges all results. Used after the command has moved to
+         * another shard.
+         */
         long ackedBelow;
         /** The command's position in its session. Only the event loop of {@link #home} uses this field. */
         SessionWindow.@Nullable Place place;
@@ -109,7 +121,7 @@ abstract class ShardOperation {
             this.completion = completion;
         }
 
-        /** Returns whether the command decides, finishes or keeps alive a transaction that has intents. */
+        /** Returns whether the command decides, finishes or keeps alive a transaction that has been prepared. */
         boolean endsTransaction() {
             if (command instanceof TransactionCommand.CommitSlots commit) {
                 return !commit.preparedSlots().isEmpty();
@@ -127,13 +139,17 @@ abstract class ShardOperation {
 
     /** A query. */
     static final class Read extends ShardOperation {
-        /** The query. A range query is replaced after it has advanced the log time. */
+        /**
+         * The query. If a range query had to advance the time in the shard's log, the query is replaced by a copy that
+         * judges expiry by that time.
+         */
         Query query;
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */
         final long maxStalenessNanos;
         /**
-         * For a query about several slots, the route table in which one shard owns all those slots. Such a query never
-         * moves to another shard. Instead, the caller groups the slots by shard again. Null for all other queries.
+         * Null except for a query about several slots. For such a query, this is the route table according to which one
+         * shard owns all the slots. If the slots move, the query is not rerouted. Instead, the caller groups the slots
+         * by shard again.
          */
         final @Nullable RouteTable dividedBy;
 

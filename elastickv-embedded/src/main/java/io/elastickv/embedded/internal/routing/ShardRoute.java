@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's current knowledge of a shard: its slots, the nodes that have a replica, and its leader. The router keeps
- * one instance per shard for as long as the shard owns a slot. This class is thread-safe.
+ * The router's current knowledge of a shard: the slots, the nodes that have a replica, and the leader. The router uses
+ * the same instance for as long as the shard owns at least one slot. This class is thread-safe.
  */
 public final class ShardRoute {
 
@@ -75,8 +75,9 @@ public final class ShardRoute {
     }
 
     /**
-     * Returns the hot keys whose linearizable reads are spread over all replicas, because one replica cannot serve them
-     * all. Each replica reads at a confirmed read index, so its results are as consistent as the leader's.
+     * Returns the hot keys, which are read so often that one replica cannot serve all the reads. The linearizable reads
+     * of these keys are spread over all replicas. Each replica waits for a confirmed read index, so a follower's answer
+     * is as consistent as the leader's.
      */
     public Set<Bytes> relieved() {
         return relieved;
@@ -151,8 +152,8 @@ public final class ShardRoute {
     }
 
     /**
-     * Records the leader of a term. Information about an older term is ignored. A null leader is ignored if the term is
-     * already known.
+     * Records the leader of a term. The call is ignored if a later term is already known. A call with a null leader is
+     * also ignored if the same term is already known.
      *
      * @return whether the known term or leader changed
      */
@@ -200,8 +201,8 @@ public final class ShardRoute {
     }
 
     /**
-     * Returns the replica that follows {@code node} in cyclic order, or the first replica if {@code node} is null or
-     * not a replica. Returns null if no replica is known.
+     * Returns the replica that follows {@code node} in the list of replicas, wrapping around at the end. If
+     * {@code node} is null or not in the list, returns the first replica. Returns null if no replica is known.
      */
     @Nullable
     String replicaAfter(@Nullable String node) {

@@ -3,15 +3,18 @@ package io.elastickv.embedded.internal.routing;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The terms on which one attempt of a request may wait in the leader's {@link LockTable}.
+ * The conditions under which one attempt of a request may wait in the leader's {@link LockTable}, such as the maximum
+ * waiting time.
  *
- * <p>The leader answers every attempt within {@code waitMillis}, so that the client can tell a waiting request from a
- * lost one. The answer contains a ticket, with which the next attempt takes over the place in the queue.
+ * <p>The leader answers every attempt within {@code waitMillis}, even if the request is still waiting. The client can
+ * thus tell a waiting request from a lost request. The answer contains a number, the ticket. By sending the ticket with
+ * the next attempt, the client keeps the request's place in the queue.
  *
  * @param waitMillis how long the leader may hold the attempt; a value below {@link #MAX_WAIT_MILLIS} means that no
  *     further attempt will follow
  * @param ticket the ticket from the answer to the previous attempt, or {@link #NO_TICKET}
- * @param stated whether the client has stated the terms, and therefore understands the answers of the lock table
+ * @param stated whether the client has sent these conditions explicitly. Only such a client understands the answers
+ *     "still waiting" and "conflict".
  */
 record WaitTerms(int waitMillis, long ticket, boolean stated) {
 

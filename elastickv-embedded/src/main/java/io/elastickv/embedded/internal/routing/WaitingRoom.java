@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds operations until a one-time event occurs, such as the formation of the cluster or the activation of a cluster
- * version. An operation fails if its deadline passes first. This class is thread-safe.
+ * Makes operations wait for a one-time event, such as the formation of the cluster or the activation of a cluster
+ * version. If an operation's deadline passes before the event, the operation fails. This class is thread-safe.
  */
 final class WaitingRoom {
 

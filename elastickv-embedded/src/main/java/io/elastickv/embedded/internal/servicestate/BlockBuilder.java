@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Collects the changes for one {@link ChangeBlock}. Each change is encoded when it is added, because its key and value
- * are still in the processor's cache at that time. A single change is not encoded, because it has its own format.
+ * Collects the changes for one {@link ChangeBlock}. Each change is encoded as soon as it is added, while the key and
+ * value are still in the processor's cache. The exception is a builder that holds only one change, because a block with
+ * one change is stored in a different format.
  */
 final class BlockBuilder {
     private static final int MAX_VARINT_BYTES = 10;

@@ -9,12 +9,18 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Describes a system entry that holds consecutive changes from the history of a watch. The entry's key contains all
- * components of this record, so a history can be indexed without reading any values.
+ * Describes a block: an internal entry of the store that holds consecutive changes from the history of a watch. All
+ * components of this record are encoded in the entry's key. A history can therefore be indexed without reading any
+ * values.
  *
- * <p>The entry is in the highest slot of its changes. The blocks of a busy watch therefore gather in a few slots, whose
- * size stays steady. Blocks in random slots would make the storage engine shrink and grow its tables repeatedly. A
- * merge moves the lowest slots first, so it does not copy a block that must then stay behind.
+ * <p>A block is stored in the highest slot that any of its changes belongs to. This choice has two advantages:
+ *
+ * <ul>
+ *   <li>The blocks of a busy watch gather in a few slots, whose size stays steady. Blocks in random slots would make
+ *       the storage engine shrink and grow its tables repeatedly.
+ *   <li>A shard merge moves the lowest slots first. The merge therefore never copies a block that also holds changes of
+ *       slots that stay behind.
+ * </ul>
  *
  * <p>A block with a single change has the format of cluster version 2. A block with several changes has a longer key,
  * and requires cluster version 3.

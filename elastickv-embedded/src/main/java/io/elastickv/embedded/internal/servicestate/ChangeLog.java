@@ -16,12 +16,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The changes of a {@link History}, ordered by position.
  *
- * <p>Inserting a system entry and removing it again costs more than the write that caused the change. New changes are
- * therefore collected in a buffer on the heap, and stored together as one {@link ChangeBlock}. The buffer must be
- * flushed before the store is captured or its slots are handed to another shard.
+ * <p>New changes are collected in a buffer on the heap, and then stored together as one {@link ChangeBlock}. Storing
+ * each change as a separate entry, and later removing that entry, would cost more than the write that caused the
+ * change.
  *
- * <p>Replicas take checkpoints at different times, so they divide the same changes into different blocks. For that
- * reason, no result of this class may depend on where blocks begin and end (ADR 0046).
+ * <p>The buffer of new changes must be flushed before a snapshot of the store is taken, and before slots are handed to
+ * another shard.
+ *
+ * <p>No result of this class may depend on how the changes are grouped into blocks (ADR 0046). The grouping differs
+ * between replicas, because a checkpoint ends the current block and replicas take checkpoints at different times.
  */
 final class ChangeLog {
     /** The largest {@link ChangeBlock#bytes} of a block that has more than one change. */
@@ -30,7 +33,10 @@ final class ChangeLog {
     private final UUID watch;
     private SystemEntries entries;
 
-    /** The remaining changes of the oldest block while that block is being taken apart. Empty between commands. */
+    /**
+     * The remaining changes of the oldest block while changes are being dropped from that block one by one. Empty
+     * between commands.
+     */
     private final Deque<RecordedChange> unpacked = new ArrayDeque<>(0);
 
     /** The stored blocks by their first positions. The positions of two blocks never overlap. */
@@ -131,8 +137,8 @@ final class ChangeLog {
      * Drops the oldest change, and returns the position of the last dropped change. The log must not be empty, and
      * {@link #endDropping} must be called before the command ends.
      *
-     * @param excessBytes the amount that the caller is going to drop from this log in any case; a block of at most this
-     *     size is dropped as a whole, without being read
+     * @param excessBytes the number of bytes that the caller is going to drop from this log in any case. If the oldest
+     *     block is no larger than this number, the whole block is dropped without being read.
      */
     ChangePosition dropOldest(long excessBytes) {
         if (unpacked.isEmpty() && !blocks.isEmpty()) {
@@ -204,8 +210,8 @@ final class ChangeLog {
     }
 
     /**
-     * Moves the changes of two logs to a new, flushed log. Only the blocks whose positions overlap are rewritten, and
-     * only one block of each log is on the heap at a time.
+     * Moves the changes of two logs into one new log, all of whose changes are stored. A block is rewritten only if its
+     * positions overlap with a block of the other log. At most one block of each log is on the heap at a time.
      */
     static ChangeLog merge(ChangeLog one, ChangeLog other) {
         one.flush();

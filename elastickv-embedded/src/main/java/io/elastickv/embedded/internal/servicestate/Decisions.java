@@ -9,7 +9,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The outcomes of the transactions whose primary slot is in this shard. Must be used on the apply thread. */
+/**
+ * Records whether transactions have committed or aborted. Each transaction's outcome is recorded in one of its slots,
+ * the primary slot. This class covers the primary slots in this shard. Must be used on the apply thread.
+ */
 public final class Decisions {
     /** A committed transaction whose prepared slots may not have applied their writes yet. */
     public record Unfinished(CommitRecord commit, Liveness liveness) {}
@@ -30,9 +33,12 @@ public final class Decisions {
     }
 
     /**
-     * Returns the outcome of a transaction, after aborting the transaction if it is undecided and {@code abort} is
-     * true. A transaction whose commit record was deleted counts as undecided. That is harmless, because the record is
-     * deleted only when no intent is left that an abort could discard.
+     * Returns the outcome of a transaction. If the transaction is undecided and {@code abort} is true, the transaction
+     * is aborted first.
+     *
+     * <p>A committed transaction looks undecided once its commit record has been deleted, and could then be aborted.
+     * Such an abort is harmless. The record is deleted only after all prepared writes have been applied, so the abort
+     * finds nothing to discard.
      */
     public TransactionResult.Decided resolve(TransactionId id, boolean abort) {
         boolean committed = commits.containsKey(id);

@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Ties the values of ordinary keys to lock sessions (ADR 0045). The ticket of an ephemeral entry records the version of
- * the value, and the end of the ticket deletes the key only if the key still has that version.
+ * Implements ephemeral entries, which are ordinary keys whose values are tied to a lock session (ADR 0045). For each
+ * such entry, the session has a ticket that records the version of the value. When the ticket ends, the key is deleted,
+ * but only if the key still has that version.
  *
  * <p>Each {@code data} parameter applies a write to an ordinary key, unless a transaction has locked the key.
  */
@@ -30,7 +31,10 @@ final class EphemeralEntries {
     private final Intents intents;
     private final LockSessions sessions;
 
-    /** The tickets whose values could not be deleted yet, by the key of the ticket's entry. */
+    /**
+     * The tickets that have ended but whose ephemeral values could not be deleted yet, because a transaction has locked
+     * the key. The map's key is the key under which the ticket is stored.
+     */
     private final NavigableMap<byte[], StoredTicket> orphans = new ConcurrentSkipListMap<>(KeyInterval.order(false));
 
     EphemeralEntries(SystemEntries entries, Intents intents, LockSessions sessions) {
@@ -78,7 +82,10 @@ final class EphemeralEntries {
         return entries.versionOf(ticket.name()) == ticket.number();
     }
 
-    /** Deletes the value of a ticket that has ended, now or as soon as no transaction has locked the key. */
+    /**
+     * Deletes the ephemeral value of a ticket that has ended. If a transaction has locked the key, the deletion is
+     * postponed until the lock is released.
+     */
     void end(StoredTicket ticket, Function<Command, CommandResult> data) {
         if (!delete(ticket, data)) {
             StoredTicket orphan = ticket.with(State.ORPHANED, ticket.number(), entries.version());
@@ -110,7 +117,7 @@ final class EphemeralEntries {
         }
     }
 
-    /** Reports the slots in which an orphaned value can be deleted now. */
+    /** Reports the slots in which the deletion of an ephemeral value was postponed and is now possible. */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         orphans.values().stream()
                 .filter(orphan -> intents.blocker(orphan.name(), true, clockMillis) == null)

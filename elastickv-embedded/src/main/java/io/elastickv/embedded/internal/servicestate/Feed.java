@@ -17,8 +17,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The histories of one watch on a shard. A feed normally has one history. After a merge, the feed can have several
- * histories for different slots, because their floors come from the logs of different shards.
+ * The recorded changes of one watch on a shard. A feed normally has one {@link History}.
+ *
+ * <p>After a shard merge, a feed can have several histories, each for different slots. Each history has a floor, which
+ * is the position from which its changes are complete. The floors come from the logs of different shards and may
+ * therefore differ.
  */
 final class Feed {
     static final Changes UNWATCHED = new Changes(Changes.Status.UNWATCHED, List.of());
@@ -26,7 +29,10 @@ final class Feed {
     /** The time for which a registration lasts. */
     static final long RETENTION_MILLIS = 15 * 60_000;
 
-    /** The age of a registration from which a query is asked to renew the registration. */
+    /**
+     * Once a watch's registration has reached this age, the shard answers a query for changes by asking the caller to
+     * renew the registration.
+     */
     private static final long RENEWAL_MILLIS = 60_000;
 
     private static final long PART_BYTES = 256 << 10;
@@ -46,9 +52,14 @@ final class Feed {
     }
 
     /**
-     * Joins adjacent histories that have the same floor, which loses no changes. The pieces of one merged shard usually
-     * have the same floor. While there are too many histories, also joins the histories whose floors are closest, which
-     * loses the fewest changes.
+     * Joins the histories of adjacent slot ranges. Each history is complete only from a certain position on, called its
+     * floor.
+     *
+     * <p>Histories with the same floor are always joined, because that loses no changes. Histories that came from the
+     * same merged shard usually have the same floor.
+     *
+     * <p>If too many histories remain, the histories with the closest floors are joined too, because that loses the
+     * fewest changes.
      */
     void joinHistories() {
         while (true) {

@@ -34,12 +34,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records the changes of the keys that are watched on a shard, and limits the size and the age of the recorded changes
  * (ADR 0030, 0035 and 0046). Each watch has a {@link Feed}, which consists of one {@link History} for each range of
- * slots. Only the apply thread may use this class, unless a method says otherwise.
+ * slots.
+ *
+ * <p>Only the apply thread may use this class, unless a method says otherwise.
  */
 public final class Feeds {
     /**
-     * The size and the age of the history after the last command. The two times may be too early, but never too late,
-     * and are {@link Long#MAX_VALUE} if nothing can expire.
+     * The size and the age of the shard's recorded changes after the last command. {@code oldestMillis} and
+     * {@code nextExpiryMillis} may be earlier than the true times, but are never later. Each is {@link Long#MAX_VALUE}
+     * if there is nothing that can expire.
      *
      * @param bytes the amount that counts toward the size limit
      * @param storedBytes the memory that dropping all changes would free in the store; at most {@code bytes}
@@ -56,8 +59,9 @@ public final class Feeds {
     }
 
     /**
-     * The maximum number of histories that have changes only on the heap. The limit bounds that memory and the work of
-     * {@link #flush}. It has no effect on the results of commands and queries.
+     * The maximum number of watch histories that may have buffered changes, which are on the heap and not yet in the
+     * store. The limit bounds the memory of the buffers and the work of {@link #flush}. The limit does not affect the
+     * results of commands and queries.
      */
     private static final int MAX_BUFFERING_HISTORIES = 128;
 
@@ -69,7 +73,10 @@ public final class Feeds {
     private final FeedIndex withoutPrevious = new FeedIndex();
     private final FeedIndex withPrevious = new FeedIndex();
 
-    /** Contains every history that has changes only on the heap, in the order in which those changes began. */
+    /**
+     * Contains every history that has buffered changes, which are not yet in the store. The histories are in the order
+     * in which they began to buffer.
+     */
     private final Set<History> buffering = new LinkedHashSet<>();
 
     private final PendingChanges pending = new PendingChanges();
@@ -84,8 +91,9 @@ public final class Feeds {
     /**
      * Reads the watches from the store.
      *
-     * @param before the feeds of the shard's previous state, whose first slot must not be higher than the new first
-     *     slot; the histories of the remaining slots are taken over instead of being read again
+     * @param before the feeds of the shard's previous state. The histories of the slots that the shard still owns are
+     *     taken from there instead of being read again. The first slot of the previous state must not be higher than
+     *     the new first slot.
      */
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;
@@ -383,7 +391,10 @@ public final class Feeds {
         waiters.wakeAll();
     }
 
-    /** Gives the slots below {@code slot} and the other slots separate histories, before the shard is divided there. */
+    /**
+     * Prepares the histories for a division of the shard at {@code slot}. A history that spans this point is split into
+     * one history for the slots below {@code slot} and one for the other slots.
+     */
     public void divideBefore(int slot) {
         flush();
         histories().stream()

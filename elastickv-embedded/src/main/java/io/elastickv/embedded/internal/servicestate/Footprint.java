@@ -43,8 +43,10 @@ public record Footprint(
         }
 
         /**
-         * Returns whether a lock of this kind blocks readers. A transaction that read a live key must commit before any
-         * reader sees that key as expired. A shared lock therefore blocks readers from the expiry time on.
+         * Returns whether a lock of this kind blocks readers at the given time.
+         *
+         * <p>A shared lock normally admits readers, but blocks them once the locked key has expired. The lock holder
+         * has read the key as present. The holder must therefore commit before any reader sees the key as expired.
          */
         boolean blocksReaders(long nowMillis) {
             return exclusive || (expiresAtMillis != 0 && expiresAtMillis <= nowMillis);
@@ -78,7 +80,10 @@ public record Footprint(
         return new Footprint(owner, Map.of(), List.of(new Range(slot, keys, Access.of(exclusive))), false);
     }
 
-    /** Returns the footprint that must be free of conflicting intents when the command is applied. */
+    /**
+     * Returns the keys and ranges that the command uses. The command can be applied only if no prepared transaction
+     * holds a conflicting lock on these keys and ranges.
+     */
     public static Footprint of(Command command) {
         if (command instanceof Command.Step step) {
             return ofKeys(null, List.of(step.key()), true);
@@ -111,7 +116,11 @@ public record Footprint(
                 owner, parts.stream().map(TransactionCommand.Part::batch).toList(), false);
     }
 
-    /** In version 2, a transaction's get step locks a key for an update: it waits like a write, but admits readers. */
+    /**
+     * Returns the keys that a transaction's command of cluster version 2 needs. In that version, a get step locks its
+     * key for an update. The get step therefore waits for other locks like a write, although its own lock still admits
+     * readers.
+     */
     private static Footprint ofLegacyRequest(TransactionId owner, Command.AtomicBatch batch) {
         Footprint footprint = ofBatches(owner, List.of(batch), true);
         batch.steps().forEach(step -> footprint.keys.put(new ByteKey(step.key()), Access.EXCLUSIVE));

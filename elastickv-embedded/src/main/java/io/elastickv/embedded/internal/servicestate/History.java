@@ -30,8 +30,8 @@ final class History {
     long expiresAtMillis;
 
     /**
-     * Whether a system entry may hold several changes, which requires cluster version 3. If false, each change is
-     * stored at once as an entry of its own, exactly as the replicas of cluster version 2 store it.
+     * Whether several changes may be stored together in one entry, which requires cluster version 3. If false, each
+     * change is stored immediately as a separate entry, exactly as replicas of cluster version 2 do.
      */
     boolean usesBlocks;
 
@@ -96,7 +96,10 @@ final class History {
         return upper;
     }
 
-    /** Takes over the history of the following slots. Cursors between the two floors become too old. */
+    /**
+     * Adds the history of the following slots to this history. The joined history is complete only from the later of
+     * the two start positions (floors). A cursor between the two floors therefore becomes too old to resume from.
+     */
     void join(History next) {
         usesBlocks |= next.usesBlocks;
         if (usesBlocks) {

@@ -8,9 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The size limit of a shard's watch history: the smallest of a built-in limit and the limits that the shard's nodes
- * have set through the log (ADR 0035). The nodes' limits are stored as one system entry in the shard's first slot.
- * Changing a constant of this class changes how the log is applied. The public methods are thread-safe.
+ * The size limit of a shard's watch history (ADR 0035). Each node of the shard can set a limit through the log, and
+ * there is also a built-in limit. The smallest of these limits applies.
+ *
+ * <p>The nodes' limits are stored as one internal entry in the shard's first slot. The constants of this class affect
+ * how the log is applied, so changing a constant changes the replicated state. The public methods are thread-safe.
  */
 public final class HistoryLimits {
     /** The built-in limit per slot, which adds up to 64 MiB over all slots of the cluster. */

@@ -17,7 +17,10 @@ import java.util.List;
  */
 public record Intent(TransactionId id, int slot, Command.AtomicBatch batch, long millis, boolean legacy)
         implements Writable {
-    /** The age at which {@link Blocker#overdue} becomes true. The value affects results, so it must not change. */
+    /**
+     * The age of a prepared transaction at which {@link Blocker#overdue} becomes true. The value must not change,
+     * because it affects the results of commands, which must be equal on all replicas.
+     */
     private static final long OVERDUE_MILLIS = 2_000;
 
     /** Returns the locks that the intent holds. */

@@ -26,12 +26,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The intents of a shard, and the locks that they hold on keys and key ranges. An intent holds the requirements and
- * pending writes that a transaction has prepared in one slot. Any thread may look up the transaction that blocks a key
- * or a range. All other methods must be called on the apply thread.
+ * The intents of a shard, and the locks that the intents hold on keys and key ranges. An intent stores the conditions
+ * and pending writes that a transaction has prepared in one slot.
  *
- * <p>Whether a shared lock blocks a reader depends on the time, because the locked key may have expired. A query must
- * pass the later of its read time and the log time.
+ * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
+ * thread.
+ *
+ * <p>A shared lock blocks readers once the locked key has expired, so the lookups need a time. A query must pass the
+ * later of two times: the query's own read time, and the latest timestamp in the shard's log.
  */
 public final class Intents {
     private record KeyLock(Intent intent, Access access) {}
@@ -63,15 +65,20 @@ public final class Intents {
     }
 
     /**
-     * Registers a listener that is called while a command is applied, after an intent's writes have been applied or
-     * discarded and its locks have been released. A split, a merge or a snapshot replaces this object, and the new
-     * object has no listeners.
+     * Registers a listener that is notified when a prepared transaction (an intent) ends in a slot. The listener runs
+     * while a command is being applied. By then, the intent's writes have been applied or discarded, and its locks have
+     * been released.
+     *
+     * <p>A split, a merge or a snapshot replaces this object, and the new object has no listeners.
      */
     public void onRemoved(Consumer<Intent> listener) {
         removalListeners.add(listener);
     }
 
-    /** Like {@link #onRemoved}, but passes the key of each lock whose fence the removed intent had checked. */
+    /**
+     * Registers a listener like {@link #onRemoved}. The removed transaction may have been conditional on holding
+     * certain distributed locks (fences). The listener receives the key of each of those locks.
+     */
     void onFenceReleased(Consumer<byte[]> listener) {
         onRemoved(intent -> intent.batch().requirements().stream()
                 .filter(required -> required.condition() instanceof Precondition.Held)
@@ -122,7 +129,10 @@ public final class Intents {
         return intents.get(new ByteKey(keyOf(id, slot)));
     }
 
-    /** Removes an intent. Apply the intent's writes first, because a reader that finds no lock must find the writes. */
+    /**
+     * Removes a prepared transaction (an intent) from a slot and releases its locks. The caller must apply the intent's
+     * writes first, because a reader that no longer finds a lock must see the writes.
+     */
     public void remove(Intent intent) {
         TransactionId id = intent.id();
         byte[] entryKey = keyOf(id, intent.slot());
@@ -237,7 +247,10 @@ public final class Intents {
         return intents.isEmpty() ? null : blocker(Footprint.of(command), entries.now());
     }
 
-    /** Returns the oldest prepared transaction that has checked one of these fencing tokens of a lock, or null. */
+    /**
+     * Returns the oldest prepared transaction that is conditional on the lock being held with one of these fencing
+     * tokens. Returns null if there is no such transaction.
+     */
     @Nullable
     Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {
         return oldest(
@@ -249,7 +262,10 @@ public final class Intents {
                 entries.now());
     }
 
-    /** Returns the keys whose expiry an intent changes. Such a key may come back to life when the intent is applied. */
+    /**
+     * Returns the keys whose expiry a prepared transaction is going to change. Such a key may look expired now, and
+     * exist again once the transaction has committed.
+     */
     public Set<ByteKey> keysWithPendingExpiry() {
         return intents.values().stream()
                 .filter(intent -> !intent.legacy())

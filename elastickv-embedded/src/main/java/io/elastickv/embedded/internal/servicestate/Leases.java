@@ -68,14 +68,18 @@ public final class Leases {
         return ticket.state() == State.WAITING || ticket.state().isHeld();
     }
 
-    /** Continues the lease measurements of the state that this state replaces, so that a split extends no lease. */
+    /**
+     * Takes over, from the previous state of the shard, how long each lease has been running. Otherwise a split, which
+     * replaces the state, would restart and thus extend the leases.
+     */
     public void continueFrom(Leases before) {
         sessions.continueFrom(before.sessions);
     }
 
     /**
-     * Returns the key on which the fence of a lock is checked. The key is in the slot of the name, so a hash tag places
-     * a lock beside the keys that the lock protects.
+     * Returns the internal key that stores a lock, and on which a fenced write checks that the lock is still held. The
+     * key is in the slot of the lock's name. With a hash tag in the name, a lock can thus be placed in the same slot as
+     * the keys that the lock protects.
      */
     public static byte[] keyOf(byte[] name) {
         return ReservedKeys.system(ReservedKeys.QUEUE, KeySlot.of(name), name);
@@ -89,7 +93,10 @@ public final class Leases {
         return bytes;
     }
 
-    /** Returns the earliest time that yields a larger token than all tokens that a stored queue has issued. */
+    /**
+     * Returns the earliest time at which a new fencing token would be larger than all tokens that the stored lock has
+     * issued. Fencing tokens are derived from the time.
+     */
     public static long millisAboveTokens(byte[] queue) {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
     }
@@ -151,7 +158,8 @@ public final class Leases {
             SessionRecord record = sessions.record(command.session(), ticket.slot());
             StoredTicket stored = record == null ? null : record.tickets.get(ticket.number());
             if (stored != null && stored.state() == State.REVOKED) {
-                // The owner's poll may be failing, and the owner must not keep renewing a grant that it has lost.
+                // Report the revoked lock in the answer to the renewal. The owner's long poll, which normally reports
+                // this, may be failing, and the owner must not keep renewing a lock that it has lost.
                 sessions.remove(stored);
                 lost.add(ticket);
             } else if (record != null && stored != null) {
@@ -222,8 +230,9 @@ public final class Leases {
     }
 
     /**
-     * Measures the leases of the sessions. On the leader, also returns the commands that time has made necessary.
-     * Followers measure too, so that a change of the leader extends no lease.
+     * Updates how long each session has gone without a renewal. On the leader, also returns the commands that are now
+     * due, such as those that end expired sessions. Followers track the time too, so that a new leader does not restart
+     * and thus extend the leases.
      *
      * @param nowNanos the node's monotonic clock, read after the last command was applied
      * @param clockMillis the clock with which this replica would stamp a command

@@ -6,12 +6,13 @@ import java.util.concurrent.TimeUnit;
  * Decides whether the coordinator of a transaction has abandoned the transaction (ADR 0043). The state is local to a
  * replica. Only {@link #probeEnded} and {@link #workEnded} may be called outside the apply thread.
  *
- * <p>In an overloaded shard, heartbeats can wait in the log for seconds. Before a transaction is aborted, the leader
- * therefore sends a probe through the log. When the probe has been applied, so have all earlier heartbeats, and the
- * duration of the probe indicates how late further heartbeats may be.
+ * <p>In an overloaded shard, a coordinator's heartbeats can wait in the log for seconds, so a live coordinator may look
+ * dead. Before aborting a transaction, the leader therefore sends an empty entry (a probe) through the log. Once the
+ * probe has been applied, all earlier heartbeats have been applied too. The probe's duration shows how late further
+ * heartbeats may be.
  *
- * <p>Heartbeats stop protecting a transaction that has kept other requests waiting for too long, for example because
- * its commit is waiting for an unavailable shard.
+ * <p>If a transaction has kept other requests waiting for too long, the transaction is aborted even though its
+ * heartbeats still arrive. This can happen when the commit is waiting for an unavailable shard.
  */
 public final class Liveness {
     /** The next step for the leader. After a probe or a resolution, the leader must report the end of that work. */
@@ -22,30 +23,37 @@ public final class Liveness {
     }
 
     /**
-     * The minimum time for which this replica must have observed the silence as the leader. Heartbeats do not arrive
-     * during an election and are forgotten in a split, so a live coordinator needs time to send another heartbeat.
+     * The minimum time for which this replica must have been the leader and received no heartbeat, before a transaction
+     * counts as abandoned. Heartbeats do not arrive during an election and are forgotten in a split. After either
+     * event, a live coordinator needs time to send another heartbeat.
      */
     private static final long MIN_OBSERVED_MILLIS = 1_000;
 
     /**
-     * The maximum time that one interval between checks adds to the observed silence. A longer interval means that the
-     * leader was paused and could not have observed heartbeats.
+     * The maximum amount that the time between two checks adds to the measured time without a heartbeat. A longer gap
+     * between checks means that the leader itself was paused, and could not have received heartbeats.
      */
     private static final long MAX_STEP_MILLIS = 300;
 
     /**
-     * The time without a heartbeat after which the leader sends the probe. The following check then happens after about
-     * two seconds of silence.
+     * The time without a heartbeat after which the leader sends a probe, an empty log entry that flushes out delayed
+     * heartbeats. The value is chosen so that the next check happens after about two seconds without a heartbeat.
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
     /** After a probe, the leader waits this many times the duration of the probe for a delayed heartbeat. */
     private static final int PROBE_DURATIONS = 4;
 
-    /** The time for which a live transaction may block others. The abort then ends their wait within two seconds. */
+    /**
+     * How long a transaction with a live coordinator may block other requests before it is aborted. The value is chosen
+     * so that the blocked requests wait for less than two seconds in total.
+     */
     private static final long MAX_BLOCKING_MILLIS = 950;
 
-    /** A transaction that is still present this long after its resolution began is stuck. */
+    /**
+     * If a transaction still exists this long after the leader began to commit or abort it, the transaction counts as
+     * stuck.
+     */
     private static final long STUCK_AFTER_MILLIS = 450;
 
     private static final long NO_PROBE = -1;
@@ -69,20 +77,27 @@ public final class Liveness {
         this.heardMillis = heardMillis;
     }
 
-    /** Tracks a transaction that has intents, which is abandoned after about two seconds of silence. */
+    /**
+     * Creates the tracker for a prepared transaction. The transaction counts as abandoned after about two seconds
+     * without a heartbeat.
+     */
     static Liveness ofIntents(long preparedMillis) {
         return new Liveness(false, preparedMillis);
     }
 
     /**
-     * Tracks a committed transaction. Finishing it early does no harm, so the primary slot's leader needs no probe and
+     * Creates the tracker for a committed transaction, in the shard that recorded the commit. Finishing a committed
+     * transaction early does no harm, so the leader does not first probe for delayed heartbeats. This leader therefore
      * acts before the leaders of the other shards begin the same work.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);
     }
 
-    /** Records another prepare. The transaction is making progress, so it gets more time even if it blocks others. */
+    /**
+     * Records that the transaction has prepared another slot. A transaction that makes progress gets more time before
+     * it is aborted, even if the transaction blocks other requests.
+     */
     void preparedAt(long logMillis) {
         blockingMillis = 0;
         heardAt(logMillis);
@@ -130,7 +145,10 @@ public final class Liveness {
                 && (committed || Math.max(observedMillis, nowMillis - heardMillis) >= PROBE_AFTER_MILLIS);
     }
 
-    /** Returns whether the leader has tried in vain to resolve the transaction, whose primary slot may be down. */
+    /**
+     * Returns whether the leader has tried and failed to commit or abort the transaction. The shard that records the
+     * transaction's outcome may be down.
+     */
     boolean isStuck() {
         return resolvingMillis >= STUCK_AFTER_MILLIS;
     }

@@ -12,7 +12,10 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Answers the queries about the holders and waiters of locks. The answers cover both kinds of tickets. */
+/**
+ * Answers the queries about the holders and waiters of locks. The answers include both the lock requests that belong to
+ * sessions and the requests of cluster version 2, which have separate leases.
+ */
 record LockQueries(SystemEntries entries, Locks locks) {
     private static final byte[] NOTHING = {};
 

@@ -34,7 +34,10 @@ final class LockQueue {
     /** The holders by their fencing token. Any thread may read this map. */
     final NavigableMap<Long, StoredTicket> holders = new ConcurrentSkipListMap<>();
 
-    /** The former holders whose permits are still occupied, by their fencing token. */
+    /**
+     * The requests that have released the lock, but whose permits stay occupied until a prepared transaction that
+     * relies on the lock has finished. The map's key is the fencing token.
+     */
     final NavigableMap<Long, StoredTicket> draining = new TreeMap<>();
 
     private long heldPermits;

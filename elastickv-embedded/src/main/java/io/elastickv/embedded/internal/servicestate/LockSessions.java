@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the records and tickets of the lock sessions in a shard, and indexes them by session. A session has a record
- * in a slot for as long as the session has tickets in that slot.
+ * Stores the lock sessions of a shard and their tickets (lock requests), indexed by session. For each slot in which a
+ * session has tickets, the shard keeps one record with the session's lease. The record is removed with the last ticket
+ * in that slot.
  */
 final class LockSessions {
     private record Position(long version, long ticket) implements Comparable<Position> {
@@ -35,7 +36,10 @@ final class LockSessions {
     private static final class Session {
         final NavigableMap<Integer, SessionRecord> records = new TreeMap<>();
 
-        /** The tickets that do not wait, in the order of their last change. */
+        /**
+         * The session's tickets (lock requests) that are no longer waiting, such as granted and revoked tickets. The
+         * tickets are in the order of their last change.
+         */
         final NavigableMap<Position, StoredTicket> news = new TreeMap<>();
     }
 
@@ -148,7 +152,10 @@ final class LockSessions {
         return new CoordinationAnswer.News(entries.firstSlot, entries.lastSlot, version, urgent, states);
     }
 
-    /** Measures the leases. On the leader, returns the commands that end the records whose leases are over. */
+    /**
+     * Updates how long each session has gone without a renewal. On the leader, also returns the commands that end the
+     * sessions whose leases have expired.
+     */
     List<CoordinationCommand> measure(long nowNanos, long clockMillis, boolean leads) {
         List<CoordinationCommand> commands = new ArrayList<>();
         sessions.forEach((id, session) -> {

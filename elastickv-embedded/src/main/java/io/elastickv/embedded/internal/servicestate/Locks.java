@@ -22,9 +22,12 @@ import java.util.stream.Collectors;
 /**
  * Grants the locks and semaphores of a shard in the order of arrival.
  *
- * <p>A lock may have version 2 tickets in its {@link TicketQueue} and session tickets in its {@link LockQueue}. The
- * version 2 tickets are always ahead, because a lock that has session tickets admits no further version 2 ticket. Both
- * kinds take their fencing tokens from the {@link TicketQueue}.
+ * <p>A lock can have two kinds of requests. Requests of cluster version 2 are in the lock's {@link TicketQueue}, and
+ * requests that belong to sessions are in the lock's {@link LockQueue}. Both kinds take their fencing tokens from the
+ * {@link TicketQueue}.
+ *
+ * <p>A lock that has session requests accepts no new version 2 request. The version 2 requests are therefore always
+ * ahead of the session requests.
  */
 final class Locks {
     /** The maximum number of session tickets that hold or wait for one lock. */
@@ -38,7 +41,10 @@ final class Locks {
     /** Any thread may read this map. */
     final NavigableMap<Name, LockQueue> queues = new ConcurrentSkipListMap<>();
 
-    /** For each lock whose waiters are behind version 2 tickets, the time at which the first such ticket expires. */
+    /**
+     * The times at which locks must be checked again. A lock is listed if its waiters are queued behind requests of
+     * cluster version 2. The time is the earliest expiry of those version 2 requests.
+     */
     private final NavigableMap<Name, Long> recheckAtMillis = new TreeMap<>();
 
     Locks(SystemEntries entries, Intents intents, Waiters waiters, LockSessions sessions) {
@@ -70,7 +76,9 @@ final class Locks {
         grant(queue);
         TicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
-        // A request that does not wait for holders still waits for draining permits, which are normally free at once.
+        // Permits that were released, but that a finishing transaction still occupies, count as free here. Even a
+        // request that does not want to wait is queued for such permits, because they normally become available almost
+        // at once.
         boolean free =
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());
@@ -159,7 +167,10 @@ final class Locks {
         noteRecheck(queue, old);
     }
 
-    /** Frees the permits of the former holders whose fence no transaction relies on any more, and grants them. */
+    /**
+     * Frees the permits that former holders still occupy, and grants the permits to waiters. A former holder's permits
+     * are freed only if no prepared transaction relies on that holder's fencing token any more.
+     */
     void settle(byte[] name) {
         LockQueue queue = queues.get(Name.of(name));
         if (queue == null) {
@@ -179,7 +190,10 @@ final class Locks {
                 .forEach(name -> settle(name.bytes()));
     }
 
-    /** Reports the slots in which a version 2 ticket has expired ahead of a waiting session ticket. */
+    /**
+     * Reports the slots in which a lock request of cluster version 2 has expired while a session's request is waiting
+     * behind the expired request.
+     */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         recheckAtMillis.forEach((name, millis) -> {
             if (millis <= clockMillis) {
@@ -215,7 +229,10 @@ final class Locks {
         return count;
     }
 
-    /** Applies the command of cluster version 2. Its effect on a lock without session tickets must never change. */
+    /**
+     * Applies a lock command of cluster version 2. For a lock that has no requests of sessions, the effect of this
+     * command must stay the same in all future releases.
+     */
     CommandResult execute(LeaseCommand command) {
         byte[] key = Leases.keyOf(command.name());
         TicketQueue old = TicketQueue.load(entries, key);
@@ -227,7 +244,8 @@ final class Locks {
         Map<Long, Long> before = old.holders();
         long token = old.apply(command.action(), command.ticket(), entries.now(), entries.version());
         Set<Long> after = old.holders().keySet();
-        // A transaction that has checked a fence keeps the fence's holder in place until the transaction has finished.
+        // A prepared transaction may be conditional on a holder's fencing token. That holder must keep the lock until
+        // the transaction has finished, so block a command that would remove the holder.
         Blocker blocker = intents.fencedBy(
                 key,
                 before.entrySet().stream()

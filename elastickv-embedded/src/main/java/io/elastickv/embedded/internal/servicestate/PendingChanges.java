@@ -11,20 +11,23 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The changes of the current command that are not in their histories yet. A command changes keys inside a batch of the
- * store, where it cannot write the entries of a history.
+ * The changes that the current command has made and that are not yet recorded in the watches' histories. The changes
+ * have to wait here because a command modifies keys inside a batch of the store. The entries of a history cannot be
+ * written inside that batch.
  */
 final class PendingChanges {
     /**
-     * The maximum total length of the previous values that one command keeps. A short command can remove or replace any
-     * amount of data, which would not fit on the heap. Changing this constant changes how the log is applied.
+     * The maximum total length of the previous values that one command keeps for watches. A limit is needed because
+     * even a short command can remove or replace more data than fits on the heap. This constant affects the replicated
+     * state, so changing it changes how the log is applied.
      */
     private static final int MAX_PREVIOUS_BYTES = 16 << 20;
 
     private record Pending(History history, KeyChange change) {
         /**
-         * Returns the key by which the changes of a command are sorted. A block needs its changes in the order of their
-         * positions. The other histories must receive their changes in the same order as under cluster version 2.
+         * Returns the key by which the changes of a command are sorted. A history that stores several changes per entry
+         * needs the changes sorted by position. For all other histories the key is constant, so that the changes keep
+         * the order that they had under cluster version 2.
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;
@@ -42,7 +45,10 @@ final class PendingChanges {
         changes.add(new Pending(history, change));
     }
 
-    /** Adds a change for histories that report previous values, or marks them as incomplete if it does not fit. */
+    /**
+     * Adds a change, with the key's previous value, for the given histories. If the previous value would exceed the
+     * size limit, the histories are marked as incomplete instead.
+     */
     void addWithPrevious(List<History> histories, KeyChange change) {
         byte[] previous = change.previous();
         int length = previous == null ? 0 : previous.length;
@@ -59,7 +65,10 @@ final class PendingChanges {
         return incomplete.isEmpty() || !incomplete.contains(history);
     }
 
-    /** Passes on the changes of the complete histories and then the incomplete histories, and forgets both. */
+    /**
+     * Hands over the pending changes and clears this object. First, each change of a complete history is passed to
+     * {@code append}. Then each history that has missed a change is passed to the second callback.
+     */
     void drain(BiConsumer<History, KeyChange> append, Consumer<History> restart) {
         if (changes.size() > 1) {
             changes.sort(Comparator.comparing(Pending::order));

@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of a committed transaction that had not been applied to one key when a backup was taken. Prepared puts and
- * deletes are unconditional, so their outcome follows from the key's value and expiry in the backup.
+ * The writes to one key that a transaction had committed, but that were not yet applied when a backup was taken.
+ * Prepared puts and deletes have no conditions. The key's final state can therefore be computed from these writes and
+ * from the key's value and expiry in the backup.
  */
 public final class PendingWrites {
     /** Receives an entry, and takes ownership of the arrays. */

@@ -35,7 +35,8 @@ final class PrefixIndex<T> {
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {
-                // A longer prefix of the key would have been sorted after the candidate.
+                // The candidate is not a prefix of the key. Continue with the bytes that the two have in common: a
+                // longer prefix of the key would sort after the candidate, and would already have been found.
                 candidate = sorted.floorEntry(Arrays.copyOf(key, common));
             }
         }

@@ -10,9 +10,11 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * The transactions that have intents in a shard, each with the time of its coordinator's last heartbeat. Heartbeats
- * influence only which commands the leader's resolver proposes, never the result of a command, so heartbeats are not
- * stored. This class must be used on the apply thread.
+ * The transactions that are prepared in a shard, each with the time of its coordinator's last heartbeat. This class
+ * must be used on the apply thread.
+ *
+ * <p>The heartbeat times are not stored, because no result of a command depends on them. The times only influence when
+ * the leader proposes to abort or finish a transaction.
  */
 public final class PreparedTransactions {
     /** A transaction that has at least one intent in the shard. */
@@ -48,7 +50,7 @@ public final class PreparedTransactions {
         return byId.isEmpty() ? Set.of() : blocking.get();
     }
 
-    /** Returns whether this replica has tried in vain to resolve the transaction. */
+    /** Returns whether this replica has tried and failed to commit or abort the transaction. */
     public boolean isStuck(TransactionId id) {
         Prepared prepared = byId.get(id);
         return prepared != null && prepared.liveness.isStuck();

@@ -12,9 +12,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes a range of keys from one slot, and notifies the watches. The work does not grow with the size of the range: a
- * watch gets one event per removed key only up to a limit, and is reset otherwise. Changing a constant of this class
- * changes how the log is applied.
+ * Removes a range of keys from one slot, and notifies the watches. A watch gets one event per removed key, but only up
+ * to a limit. Above the limit, the watch is reset instead, so the work does not grow with the size of the range.
+ *
+ * <p>The constants of this class affect the replicated state, so changing a constant changes how the log is applied.
  */
 final class RangeRemoval {
 

@@ -27,8 +27,8 @@ public final class ServiceState {
     /**
      * Reads the state of the given slots from the store. The range of slots may be empty.
      *
-     * @param before the shard's previous state, or null; its watch histories are taken over, because they are too large
-     *     to be read again for each step of a merge
+     * @param before the shard's previous state, or null. The new state takes over the watch histories of the previous
+     *     state, because the histories are too large to be read again for each step of a merge.
      */
     public ServiceState(ShardStore store, int firstSlot, int lastSlot, @Nullable ServiceState before) {
         this.store = store;

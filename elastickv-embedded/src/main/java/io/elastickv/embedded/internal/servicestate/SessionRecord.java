@@ -12,11 +12,14 @@ import java.util.concurrent.TimeUnit;
 /**
  * The lease of a lock session in one slot, and the session's tickets in that slot.
  *
- * <p>The record also notes when this replica first saw the latest renewal. That note is not replicated, and no command
- * reads it.
+ * <p>This record also holds the local time at which this replica first saw the latest renewal. That time is not
+ * replicated, and no command depends on it.
  */
 final class SessionRecord implements Writable {
-    /** The largest error of the cluster's clock that is assumed for a renewal which a replica sees late. */
+    /**
+     * The assumed maximum error of the cluster's clock. The margin is used when this replica sees a renewal late, for
+     * example after a restart, and must judge the renewal's age by its timestamp.
+     */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
     private static final long REPEAT_NANOS = 1_000_000_000L;
@@ -67,12 +70,15 @@ final class SessionRecord implements Writable {
     }
 
     /**
-     * Returns whether the leader should propose the end of this record now. After a true result, the result is false
-     * for a second.
+     * Returns whether the lease has expired and the leader should now propose to end the session in this slot. To limit
+     * repeated proposals, the method returns true at most once per second.
      *
-     * <p>A replica that has just started cannot have measured the time since an old renewal. Such a replica also
-     * accepts the cluster's clock, because otherwise every restart would extend a long lease by its full duration. A
-     * renewal also looks old if the clocks have just jumped, so the replica always measures at least the margin itself.
+     * <p>A replica normally measures a lease on its own clock, from the moment at which it sees the renewal. After a
+     * restart, that alone would extend a long lease by its full duration. For a renewal that the replica sees late, the
+     * lease therefore also ends when the renewal's timestamp is old enough by the cluster's clock.
+     *
+     * <p>A renewal's timestamp also looks old if the clocks have just jumped ahead. Before relying on the timestamp,
+     * the replica therefore always waits for {@link #CLOCK_MARGIN_MILLIS} on its own clock.
      */
     boolean takeIfDue(long nowNanos, long clockMillis) {
         boolean overByClock = seenLate

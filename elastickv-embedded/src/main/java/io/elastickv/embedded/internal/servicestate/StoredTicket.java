@@ -15,8 +15,8 @@ import java.util.List;
  * The system entry of one ticket of a session: a request for a lock, or the ownership of an ephemeral entry.
  *
  * @param name the name of the lock, or the key of the ephemeral entry
- * @param number the position in the queue of a waiter, the fencing token of a holder, or the version of an ephemeral
- *     value
+ * @param number depends on the kind of ticket. For a waiter, the number is the position in the queue. For a holder, it
+ *     is the fencing token. For an ephemeral entry, it is the version of the value.
  * @param version the version of the command that gave the ticket its state
  * @param value the value of a candidate, otherwise empty
  */
@@ -33,7 +33,10 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         HELD_AFTER_WAIT,
         /** Ended by someone other than the owner. The ticket remains until the owner has been notified. */
         REVOKED,
-        /** No longer held, but the permits stay occupied because a prepared transaction has checked the fence. */
+        /**
+         * The lock is no longer held, but the permits stay occupied. A prepared transaction is conditional on this
+         * ticket's fencing token and has not finished yet.
+         */
         DRAINING,
         /** Owns an ephemeral value. */
         EPHEMERAL,
@@ -58,7 +61,11 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         return request.id();
     }
 
-    /** Returns the entry's key. The last byte lets a forced release leave both a revoked and a draining entry. */
+    /**
+     * Returns the key under which this ticket is stored. The last byte tells whether the ticket still belongs to its
+     * session. One ticket can thus have two entries after a forced release: a {@code REVOKED} entry and a
+     * {@code DRAINING} entry.
+     */
     byte[] key() {
         ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());
         id.put((byte) (state.belongsToSession() ? 0 : 1));

@@ -102,7 +102,10 @@ public final class SystemEntries {
                 .toList();
     }
 
-    /** Removes the application's entries and the history of watches. No transaction may be prepared. */
+    /**
+     * Removes the application's entries and the history of watches. The caller must ensure that the shard has no
+     * prepared transaction.
+     */
     public void clearOthers() {
         List<MergeChunk.Entry> kept = keys(
                         ReservedKeys.FEED,

@@ -12,11 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The entry that stores the last fencing token of a lock, and the lock's version 2 tickets: first the holders, then the
- * waiters. Each of these tickets has its own lease, which ends by the log time.
+ * The stored entry of a lock. The entry holds the lock's last fencing token and the lock's requests (tickets) of
+ * cluster version 2, with the holders before the waiters. Each of these requests has a separate lease, whose expiry is
+ * judged by the timestamps in the shard's log.
  */
 final class TicketQueue implements Writable {
-    /** Tokens follow the time in microseconds, so they keep growing after this entry has been deleted. */
+    /**
+     * Fencing tokens are derived from the time in microseconds. New tokens are therefore larger than old tokens even
+     * after the lock's entry, which stores the last token, has been deleted.
+     */
     private static final long TOKENS_PER_MILLI = 1_000;
 
     private static final int MAX_TICKETS = 1_024;
@@ -128,7 +132,10 @@ final class TicketQueue implements Writable {
         return tokens;
     }
 
-    /** Returns the time from which the entry is needed neither for its tickets nor for its last token. */
+    /**
+     * Returns the time from which this entry may be deleted. By then, the entry's lock requests must be obsolete, and a
+     * token derived from the time must exceed the entry's last fencing token.
+     */
     private long obsoleteAtMillis() {
         return places.stream()
                 .mapToLong(place -> place.untilMillis + ABANDONED_MILLIS)

@@ -7,8 +7,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The queries that wait on this replica for a change, grouped by the subject that they wait for. A waiter is notified
- * while a command is being applied, so the waiter must not read the state. It should only schedule its work.
+ * The queries that wait on this replica for a change, grouped by the subject of the change, such as a lock.
+ *
+ * <p>A waiter is notified while a command is being applied, when the state may be incomplete. The waiter must therefore
+ * not read the state, and should only schedule a task.
  */
 public final class Waiters {
     private final Map<Object, Set<Runnable>> waiting = new HashMap<>();

@@ -1,7 +1,9 @@
 /**
- * The state that a shard keeps for watches, locks and transactions. All of this state is stored in system entries. The
- * in-memory structures are rebuilt from those entries whenever the shard's slots change. Only the apply thread may use
- * the classes, unless their comments say otherwise.
+ * The state that a shard keeps for watches, locks and transactions. All of this state is stored in system entries,
+ * which are entries of the store that the application cannot see. Whenever the shard's slots change, the in-memory
+ * structures are rebuilt from the system entries.
+ *
+ * <p>Only the apply thread may use the classes of this package, unless a comment says otherwise.
  *
  * <p>Large because watches, locks and transactions call each other while a command is applied, and they share the
  * package-private access to system entries.

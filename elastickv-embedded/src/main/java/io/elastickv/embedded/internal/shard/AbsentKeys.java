@@ -9,9 +9,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells since which version a key has been absent, so that a transaction notices a key that was created and removed
- * between two reads. The class follows the keys that transactions have asked for, and not the keys that were removed.
- * Deletes of other keys therefore never displace what a transaction needs. The answer may be later than the truth.
+ * Tells since which version a key has been absent. With this information, a transaction notices a key that was created
+ * and removed again between two reads. The reported version may be later than the true version, but is never earlier.
+ *
+ * <p>The class tracks the keys that transactions have asked for, instead of all removed keys. Deleting many other keys
+ * therefore cannot push out the information that a transaction needs.
  */
 final class AbsentKeys {
     private static final int MAX_FOLLOWED = 2_048;
@@ -42,7 +44,10 @@ final class AbsentKeys {
     /** The keys that were asked for, by slot and hash. The least recently used key comes first. */
     private final Map<Long, Followed> followed = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** The version of the last removal in each hash bucket, which gives the first answer for a key. */
+    /**
+     * The version of the last removal of any key in each hash bucket. When a key is asked for the first time, its
+     * bucket supplies the answer.
+     */
     private final long[] lastRemoval = new long[BUCKETS];
 
     /** The latest range deletes, the oldest first. */
@@ -85,7 +90,10 @@ final class AbsentKeys {
         }
     }
 
-    /** Returns a version after which a key has not been removed, and follows the key from now on. */
+    /**
+     * Returns a version after which a key has certainly not been removed. Also starts to track the removals of this
+     * key.
+     */
     long absentSince(int slot, byte[] key) {
         long hash = hash(slot, key);
         Followed known = followed.computeIfAbsent(hash, absent -> new Followed(slot, key, estimate(slot, key)));

@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's complete state. The shard replaces this object with a new one when it gains or loses slots, and when it
- * installs a checkpoint. Only the thread that applies the shard's commands modifies the state; any thread may read it.
+ * A shard's complete state. The shard creates a new instance whenever the shard gains or loses slots or installs a
+ * checkpoint. Any thread may read the state, but only the thread that applies the shard's commands modifies the state.
  */
 final class AppliedState {
 
@@ -36,7 +36,10 @@ final class AppliedState {
 
     private volatile @Nullable PartialCopy copy;
 
-    /** Whether the store's journal belongs to this state, and not to an earlier state that used the same store. */
+    /**
+     * Whether this state has started the store's journal of recent changes. If false, any journal in the store was left
+     * by an earlier state that used the same store.
+     */
     private boolean journalStarted;
 
     /**

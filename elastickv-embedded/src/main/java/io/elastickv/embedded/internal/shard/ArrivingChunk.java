@@ -23,9 +23,13 @@ record ArrivingChunk(List<AbsorbPart> parts) {
     }
 
     /**
-     * Returns an instance that also contains {@code part}, or this instance if the part is a duplicate. If {@code part}
-     * is the first part of a new attempt to transfer a chunk, the result contains only that part. Returns null if an
-     * earlier part of the same attempt is missing.
+     * Returns the parts received so far, including {@code part}. There are three special cases:
+     *
+     * <ul>
+     *   <li>If {@code part} is a duplicate, the result is this instance.
+     *   <li>If {@code part} is the first part of a new transfer attempt, the result contains only that part.
+     *   <li>If an earlier part of the same attempt is missing, the result is null.
+     * </ul>
      */
     @Nullable
     ArrivingChunk with(AbsorbPart part) {

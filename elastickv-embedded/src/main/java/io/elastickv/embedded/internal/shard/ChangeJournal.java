@@ -8,16 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the recent changes of one replica, so that a transaction can check its reads without repeating them (ADR
- * 0044). The journal starts with the first read of a transaction, and ends when transactions stop reading.
+ * Records which keys have recently changed on one replica (ADR 0044). A transaction can use the journal to check that
+ * its reads are still valid, without repeating the reads. The journal starts when a transaction first reads from the
+ * replica, and is dropped after transactions have stopped reading.
  *
- * <p>The journal is bounded and is not replicated. It may report a change that did not happen, which costs the
- * transaction another request, but it never misses a change. Only the apply thread may use the journal.
+ * <p>The journal has a bounded size and is not replicated. The journal never misses a change, but may report a change
+ * that did not happen. A false report only costs the transaction another request. Only the apply thread may use the
+ * journal.
  */
 final class ChangeJournal {
 
     /**
-     * The number of changes that are listed. Checking all reads of a transaction again is cheaper than a longer list.
+     * The maximum number of changes that the journal keeps. Beyond this number, checking all reads of a transaction
+     * again is cheaper than sending the list of changes.
      */
     static final int CAPACITY = 2_048;
 
@@ -63,7 +66,10 @@ final class ChangeJournal {
         idleCommands = 0;
     }
 
-    /** Records a write lock. The transaction that holds the lock may commit before the key changes on this shard. */
+    /**
+     * Records a write lock on a key as if the key had changed. The transaction that holds the lock may commit in
+     * another shard before the write is applied in this shard.
+     */
     void locked(byte[] key) {
         append(Found.fingerprint(KeySlot.of(key), key));
     }

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Produces the parts in which a merge copies a range of slots to another shard (ADR 0041).
  *
  * <p>Copying can start while the source shard still serves the slots. This class reads the slots once in key order, and
- * reads a key again whenever the key has changed. After the source shard has given the slots away, their keys no longer
- * change. The last parts of the copy then carry the changes that have not been sent yet and the source shard's client
- * sessions.
+ * reads a key again whenever the key has changed.
+ *
+ * <p>Once the source shard has given the slots away, the keys no longer change. The last parts of the copy then carry
+ * the remaining changes and the source shard's client sessions.
  *
  * <p>One thread at a time may use an instance. Only {@link #close} may be called concurrently.
  */
@@ -121,13 +122,15 @@ public final class ChunkCopy implements AutoCloseable {
     public CopyPart next() {
         Part part = new Part();
         part.addRemovedRanges();
-        // Alternate the order, so that neither a busy writer nor large values can stop one of the two kinds of work.
+        // A part holds both changed keys and entries that have not been read yet. Alternate which kind goes first, so
+        // that neither kind can fill every part and starve the other.
         if (parts % 2 == 0) {
             part.addUnreadEntries();
         }
         part.addChangedKeys();
         part.addUnreadEntries();
-        // A closed copy has dropped its changes. Its empty backlog must not be mistaken for a complete copy.
+        // Closing the copy discards the recorded changes, which also makes the backlog empty. Check isComplete, so that
+        // a closed copy is not mistaken for a finished copy.
         boolean hasAllEntries = reader.isAtEnd() && changes.backlogBytes() == 0 && changes.isComplete();
         if (handover == null || !hasAllEntries || part.isFull()) {
             return part.build(false, new MergeChunk(0, 0, List.of(), List.of()));

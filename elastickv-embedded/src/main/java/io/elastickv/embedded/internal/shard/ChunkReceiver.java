@@ -140,8 +140,8 @@ final class ChunkReceiver {
     }
 
     /**
-     * Publishes a state whose store has empty slots up to {@code last}. The shard does not own the added slots yet, so
-     * readers cannot see their entries.
+     * Extends the shard's store with empty slots up to {@code last}, and publishes the new state. The shard does not
+     * own the added slots yet, so readers cannot see the entries that are copied into those slots.
      */
     private AppliedState widen(AppliedState present, int last) {
         discardCopy(present);

@@ -20,8 +20,8 @@ final class HotSlots {
      */
     private static final double MIN_SHARE = 0.1;
     /**
-     * A hot slot stays hot until its rate falls below this fraction of {@link #MIN_OPS_PER_SECOND} or its share falls
-     * below this fraction of {@link #MIN_SHARE}.
+     * The factor by which the thresholds {@link #MIN_OPS_PER_SECOND} and {@link #MIN_SHARE} are lowered for a slot that
+     * is already hot. The slot stops being hot when it falls below either of the lowered thresholds.
      */
     private static final double HYSTERESIS = 0.5;
 

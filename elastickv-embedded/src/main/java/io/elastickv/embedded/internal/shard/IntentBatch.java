@@ -16,9 +16,13 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Builds the batch that an intent stores, from a part whose requirements are met. The stored batch names the present
- * expiry times that the part depends on. A shared lock needs the expiry of the data that was read, and a restore needs
- * the expiry that a put keeps.
+ * Builds the batch that a shard stores when a transaction prepares one slot. The batch's conditions must already have
+ * been checked. The builder adds the keys' current expiry times to the batch, for two reasons:
+ *
+ * <ul>
+ *   <li>A shared lock needs to know when the data that was read expires.
+ *   <li>A restore from a backup needs the actual expiry time for a put that keeps the key's expiry.
+ * </ul>
  */
 final class IntentBatch {
     private final ShardStore store;

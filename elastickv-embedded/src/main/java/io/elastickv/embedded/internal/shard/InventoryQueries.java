@@ -68,7 +68,10 @@ final class InventoryQueries {
         return new Item(prefix, entries, Math.round(sample.meanBytes() * entries), estimated);
     }
 
-    /** The sizes of some entries of a map. Each entry also stands for the entries of its slot that were not read. */
+    /**
+     * The sizes of a sample of a map's entries. The sizes of the unread entries in a slot are extrapolated from the
+     * sampled entries of that slot.
+     */
     private static final class Sample {
         private final KeyInterval keys;
         private final int entriesPerSlot;

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Counting takes a few nanoseconds and never blocks; see {@link SlotCounters}. The thread that requests a reading
  * computes it from the counts without disturbing the counting threads.
  *
- * <p>Only one in seven commands is timed, because reading the clock before and after a command costs more than
- * everything else that this class measures. The interval is seven because typical workloads do not repeat in cycles of
- * seven commands, so the timed commands are not always of the same kind.
+ * <p>Only one in seven commands is timed, because reading the clock before and after a command costs more than all
+ * other measurements of this class. Seven was chosen because typical workloads do not repeat in cycles of seven
+ * commands. The timed commands are therefore not always of the same kind.
  */
 public final class LoadMeter {
 
@@ -36,8 +36,9 @@ public final class LoadMeter {
     /**
      * The measured time of one command is capped at this value plus {@link #MAX_NANOS_PER_BYTE} for each byte of the
      * command. The cap is several times the typical time, so a longer measurement means that the thread was preempted.
-     * On a busy machine, a preemption lasts for milliseconds. Without the cap, a preemption would make the shard look
-     * much busier than it is, and the cluster would move the shard needlessly.
+     *
+     * <p>On a busy machine, a preemption lasts for milliseconds. Without a cap on the measured time, the shard would
+     * look much busier than it is, and the cluster would move the shard needlessly.
      */
     private static final long MAX_NANOS = 10_000;
 
@@ -228,9 +229,9 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // If one slot carries more than half of the load, the load balancer moves that slot into its own shard, unless
-        // a single key causes the load. To detect such a key, the balancer needs counts for the slot's individual keys.
-        // Until those counts exist, this meter reports no per-slot rates, so that the balancer does not act too early.
+        // When a slot starts to carry more than half of the load, report no per-slot rates until that slot's keys have
+        // been counted. The load balancer would move such a slot into its own shard, except if a single key causes the
+        // load. Without the counts per key, the balancer could not tell the difference and would act too early.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)
@@ -389,9 +390,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Sets this meter's shard-wide averages, such as the bytes per second, to those of {@code other} multiplied by
-     * {@code part}. {@code part} is the fraction of the operations measured by {@code other} that went to this meter's
-     * slots.
+     * Gives this meter a share of the shard-wide averages of {@code other}, such as the bytes per second. Each average
+     * is multiplied by {@code part}. {@code part} is the fraction of the other meter's operations that went to this
+     * meter's slots.
      */
     private synchronized void shareOf(LoadMeter other, double part) {
         steadyReads = other.steadyReads;

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
  * Reads one slot of the local replica for one transaction, on the calling thread (ADR 0044). All results together are a
  * consistent snapshot of the slot. The snapshot may be outdated and ignores locks, so a commit must validate it.
  *
- * <p>If the slot has not changed since the previous read, a read costs only its own lookups. Otherwise the read checks
- * the earlier results too, while the slot cannot change. Not thread-safe, and not for event loops.
+ * <p>If the slot has not changed since the transaction's previous read, a read only looks up its own keys. If the slot
+ * has changed, the read also checks that the earlier results are still valid, and blocks writes to the slot meanwhile.
+ * Not thread-safe, and must not be used on an event loop.
  */
 public final class LocalSlot {
 
@@ -35,7 +36,10 @@ public final class LocalSlot {
 
     private static final int MAX_KEYS = 1_000;
 
-    /** The number of lookups that checks may take in total. Beyond that, checking incrementally is cheaper. */
+    /**
+     * The maximum total number of lookups for checking earlier results again. Beyond this number, the regular queries
+     * are cheaper, because they check only the keys that have changed.
+     */
     private static final int MAX_CHECKED_KEYS = 8_192;
 
     /**
@@ -72,8 +76,8 @@ public final class LocalSlot {
      * Reads keys or a page of the slot.
      *
      * @param earlier supplies the conditions that describe everything the transaction has read so far
-     * @return the result, or null if an earlier result is outdated or the read needs the regular queries for any other
-     *     reason; this object must then not be used again
+     * @return the result, or null if the caller must use the regular queries instead, for example because an earlier
+     *     result is outdated. After a null result, this object must not be used again.
      */
     public @Nullable Result read(
             List<byte[]> keys,

@@ -21,8 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the queries for a key range of a map, whose keys are spread over many slots. Each slot is sorted by key, so a
- * page is a k-way merge of the slots. The slots are read at different times, and writes continue in between. A query
- * visits every slot that holds keys of the map and must not run on an event loop.
+ * page is built by a k-way merge of the slots.
+ *
+ * <p>A page is not a consistent snapshot, because writes continue while the slots are read one after another. A query
+ * visits every slot that holds keys of the map, and must not run on an event loop.
  */
 final class MapRangeQueries {
 
@@ -117,8 +119,9 @@ final class MapRangeQueries {
     }
 
     /**
-     * The next key of each slot, in the order of the page. When there are more keys than the page can use, the last key
-     * is dropped, and the page must end before that key.
+     * The heads of the k-way merge: the next key of each slot, sorted in the order of the page. If there are more heads
+     * than the page can use, the last head is dropped. The page must then end before the dropped key, because that key
+     * would otherwise be skipped.
      */
     private final class Heads {
         private final RangeQuery.MapPage query;
@@ -153,7 +156,8 @@ final class MapRangeQueries {
                 slotsByKey.put(key, slot);
                 keyBytes += key.length;
             }
-            // The spare heads let the page fill up even if many of its first keys have expired.
+            // Keep more candidate keys than the page needs, so that the page still fills up if many of the first keys
+            // have expired.
             while (slotsByKey.size() > query.limit() + RangeQueries.MAX_SKIPPED_KEYS
                     || keyBytes > RangeQuery.Page.MAX_BYTES) {
                 byte[] dropped =

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.shard;
 import java.util.List;
 
 /**
- * The load of a replica, as measured by its {@link LoadMeter}. Rates are averages over about three seconds unless
- * stated otherwise. The code that obtains a reading owns its arrays.
+ * The load of a replica, as measured by the replica's {@link LoadMeter}. Rates are averages over about three seconds
+ * unless stated otherwise. The arrays in a reading belong to the caller that obtained the reading.
  *
  * @param readsPerSecond the rate of reads that this replica served
  * @param writesPerSecond the rate of applied writes
@@ -13,8 +13,9 @@ import java.util.List;
  * @param readBytesPerSecond the bytes of keys and values read per second
  * @param writeBytesPerSecond the bytes of commands applied per second
  * @param applyNanosPerSecond the time spent applying commands, in nanoseconds per second
- * @param slots the slots that have any load, in ascending order. When a slot starts to carry more than half of the
- *     load, the array is empty for one reading, until that slot's keys have been counted.
+ * @param slots the slots that have any load, in ascending order. As an exception, the array is empty for one reading
+ *     after a single slot has started to carry more than half of the load. During that interval, the meter counts the
+ *     accesses to that slot's keys.
  * @param slotReads the reads per second of each element of {@code slots}
  * @param slotWrites the writes per second of each element of {@code slots}
  * @param hotKeys the most frequently used keys of the hot slots

@@ -13,10 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the commands that split a shard, hand slots to another shard, or take over slots from another shard. Also
- * applies the commands that make the version numbers of later writes jump ahead, after a data loss or a restore from a
- * backup. Each of these commands replaces the state machine's {@link AppliedState}. Methods must be called on the apply
- * thread unless stated otherwise.
+ * Applies the commands that replace the state machine's {@link AppliedState}. Methods must be called on the apply
+ * thread unless stated otherwise. There are three groups of such commands:
+ *
+ * <ul>
+ *   <li>commands that split the shard;
+ *   <li>commands that hand slots to another shard or take slots over;
+ *   <li>commands that make the versions of later writes jump ahead, after a data loss or a restore from a backup.
+ * </ul>
  */
 final class OwnershipExecutor {
 
@@ -216,9 +220,11 @@ final class OwnershipExecutor {
     }
 
     /**
-     * Makes the version numbers of later writes jump to at least the time {@code millis}, converted to microseconds
-     * since 1970. This value is larger than every version number that was assigned before {@code millis}, because a
-     * version number never exceeds the current time in microseconds. Between jumps, version numbers grow by one per log
+     * Makes the versions of later writes jump to at least the time {@code millis}, expressed in microseconds since
+     * 1970.
+     *
+     * <p>The new versions are larger than every version that was assigned before {@code millis}, because a version
+     * never exceeds the current time in microseconds. That bound holds because versions otherwise grow by one per log
      * entry, and a log grows by less than one entry per microsecond.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {

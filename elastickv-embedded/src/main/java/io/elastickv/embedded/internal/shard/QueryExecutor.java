@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * absent once the log time reaches its expiry time. Queries that list or count keys apply only this rule, so they may
  * include a key that has expired by the wall clock.
  *
- * <p>A value may have expired by the clock, but not yet by the latest timestamp in the applied log entries. A
- * linearizable read of such a value returns {@link QueryResult.NeedsTime}, which tells the caller to append a newer
- * timestamp to the log and then repeat the read. A read that is not linearizable reports the value as absent.
+ * <p>A value may have expired by the clock, but not yet by the latest timestamp in the applied log entries. A read that
+ * is not linearizable reports such a value as absent. A linearizable read returns {@link QueryResult.NeedsTime}
+ * instead. The caller must then append a newer timestamp to the log and repeat the read.
  */
 final class QueryExecutor {
 
@@ -59,7 +59,8 @@ final class QueryExecutor {
             return new QueryResult.Blocked(blocker);
         }
         QueryResult result = answer(query, readTimeMillis, true);
-        // A key with a shared lock may have expired during the read, and the lock blocks readers from then on.
+        // Check the locks again if the log time has advanced during the read. A shared lock blocks readers once the
+        // locked key has expired, which may have happened just now.
         long logMillis = store.logTimeMillis();
         blocker = logMillis > checkedMillis ? blocker(query, logMillis) : null;
         return blocker == null ? result : new QueryResult.Blocked(blocker);
@@ -181,9 +182,9 @@ final class QueryExecutor {
                 Timed<StoredValue> read = store.getTimed(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // This query reads keys of several slots, and has a stricter size limit than a query for one slot: each
-                // byte of a key or value counts as four bytes. That is acceptable because the caller can split the keys
-                // into several queries.
+                // A query for keys of several slots has a stricter size limit than a query for one slot, so count each
+                // byte four times. The stricter limit is acceptable because the caller can divide the keys among
+                // several queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;
@@ -227,8 +228,9 @@ final class QueryExecutor {
     /**
      * Appends the value to {@code values}, or appends null if the value is absent or has expired.
      *
-     * @return the value's expiry time if the clock ({@code readTimeMillis}) has reached that time but the log's latest
-     *     timestamp ({@code logTimeMillis}) has not, so that the log must advance to it; otherwise {@link #NO_TIME}
+     * @return normally {@link #NO_TIME}. If the value has expired by the clock ({@code readTimeMillis}) but not by the
+     *     log's latest timestamp ({@code logTimeMillis}), the result is the value's expiry time. The log must then
+     *     advance to that time.
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

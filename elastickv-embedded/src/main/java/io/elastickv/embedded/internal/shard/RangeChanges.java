@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Records the recently changed keys of the slots in which transactions have read ranges. Each slot has its own history,
- * so that writes to other slots do not displace what a transaction needs.
+ * Records the recently changed keys, but only for the slots in which transactions have read key ranges. Each slot has a
+ * separate history, so that writes to other slots cannot push out the changes that a transaction needs to check.
  */
 final class RangeChanges {
     private static final int MAX_CHANGES_PER_SLOT = 1_024;
@@ -39,7 +39,10 @@ final class RangeChanges {
         }
     }
 
-    /** The keys of {@link #histories}, for a test that costs a write neither a lookup nor an allocation. */
+    /**
+     * The slots that have an entry in {@link #histories}. Every write checks this set, which unlike the map needs no
+     * hash lookup and no allocation.
+     */
     private final BitSet followed = new BitSet();
 
     /** The histories by slot. The slot that was read least recently comes first. */

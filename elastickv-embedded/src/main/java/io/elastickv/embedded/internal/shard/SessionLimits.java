@@ -13,17 +13,23 @@ import io.elastickv.embedded.internal.command.Command;
  *     discarded
  * @param maxPayloadBytes the maximum total size of the keys' previous values that the results of all sessions contain.
  *     Above this size, the oldest results with values are discarded, but at least one is kept.
- * @param maxHeapBytes the maximum heap size of all sessions, excluding the keys' previous values. Above this size, the
- *     results of the least recently used sessions are discarded. 0 disables this limit, and {@code maxPayloadBytes}
- *     then counts values without their object overhead.
+ * @param maxHeapBytes the maximum heap size of all sessions, not counting the previous values of keys that the results
+ *     contain. Above this size, the results of the least recently used sessions are discarded. The value 0 disables
+ *     this limit. With 0, {@code maxPayloadBytes} also counts only the bytes of the values, without their object
+ *     overhead.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
 
     /**
-     * The limits of Elastickv's first release, which apply until a log entry sets others. A shard keeps at most 10,000
-     * sessions and closes a session after one idle hour. It keeps at most 262,144 results per session (more than half a
-     * minute of a busy node's writes), and 64 MiB of values in all results.
+     * The limits of Elastickv's first release, which apply until a log entry sets other limits:
+     *
+     * <ul>
+     *   <li>A shard keeps at most 10,000 sessions.
+     *   <li>A session is closed after one idle hour.
+     *   <li>A session keeps at most 262,144 results, which is more than half a minute of a busy node's writes.
+     *   <li>All results together contain at most 64 MiB of values.
+     * </ul>
      */
     public static final SessionLimits FIRST = new SessionLimits(10_000, 3_600_000, 1 << 18, 64L << 20);
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class SessionResults {
 
     private static final int MIN_RING = 16;
-    /** The ring buffer of results is never shrunk while its length is at most this value, even if it is empty. */
+    /** A ring buffer of at most this length is never shrunk, even when the buffer is empty. */
     private static final int KEEP_RING = 64;
 
     // Estimated heap sizes on a 64-bit JVM with compressed references. A shard discards results when their estimated
@@ -33,9 +33,9 @@ final class SessionResults {
     }
 
     /**
-     * The number of snapshots that the {@link SessionStore} had taken when this instance was created or copied. If the
-     * store has taken another snapshot since, that snapshot may refer to this instance, so the instance must be copied
-     * before it is modified.
+     * The number of snapshots that the {@link SessionStore} had taken when this instance was created. The number
+     * implements copy-on-write. If the store has taken more snapshots by now, a snapshot may refer to this instance.
+     * The store must then copy the instance before modifying it.
      */
     final int period;
 

@@ -13,9 +13,11 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the client sessions of a {@link SessionTable}, least recently used first, with the results of their commands.
- * Also tracks the memory that they use. Another thread may read the snapshot that {@link #capture} returns, because
- * this store never modifies data that a snapshot shares, but copies that data first.
+ * Stores the client sessions of a {@link SessionTable} with the results of their commands, and tracks the memory of the
+ * sessions. The least recently used session comes first.
+ *
+ * <p>Another thread may safely read the snapshot that {@link #capture} returns. Before this store modifies data that a
+ * snapshot refers to, the store copies the data.
  */
 final class SessionStore {
 
@@ -134,9 +136,10 @@ final class SessionStore {
     }
 
     /**
-     * Limits the memory of the command results that are kept for retries and contain stored values, such as a key's
-     * previous value. Replaces these results, oldest first, with the placeholder {@code instead}. Stops when the
-     * remaining values take at most {@code maxBytes}, or when only one result with values is left.
+     * Limits the memory of the stored values, such as a key's previous value, in the command results that are kept for
+     * retries. The method replaces the results that contain values with the placeholder {@code instead}, oldest first.
+     * The method stops when the remaining values take at most {@code maxBytes}. The newest result with values is always
+     * kept.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
@@ -170,7 +173,10 @@ final class SessionStore {
         }
     }
 
-    /** Removes the session and its results, and raises {@link #lastClosedMillis} to the time of its last use. */
+    /**
+     * Removes the session together with its results. Also raises {@link #lastClosedMillis} to the time at which the
+     * session was last used.
+     */
     void close(Session session) {
         session.results.forEach((sequence, result, order) -> {
             if (order > 0) {
@@ -183,10 +189,11 @@ final class SessionStore {
     }
 
     /**
-     * Takes into account a closed client session that this store does not hold, such as one from a shard that is merged
-     * into this shard. Raises {@link #lastClosedMillis}, the latest time at which any closed session was used, to at
-     * least {@code lastUseMillis}. The shard needs that time to tell a delayed command of a closed session from the
-     * first command of a new session.
+     * Records that another shard has closed a client session, for example a shard that is being merged into this shard.
+     * Raises {@link #lastClosedMillis} to at least {@code lastUseMillis}.
+     *
+     * <p>{@code lastClosedMillis} is the latest time at which any closed session was used. The shard needs that time to
+     * tell a delayed command of a closed session from the first command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
@@ -237,8 +244,9 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // Both stores now share the sessions' results. A store treats results as shared if they were created under an
-        // earlier value of period. With the same period, each store therefore copies them before modifying them.
+        // Both stores now refer to the same result objects. A store copies a result object before modifying it if the
+        // object's period is older than the store's period. Giving the new store the same period therefore makes both
+        // stores copy on write.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

@@ -15,14 +15,13 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>When a slot moves from another shard to this shard, this shard receives a copy of the other shard's client
- * sessions. A client that has not learned of the move may still open a session on the other shard afterwards, and then
- * send a command of that session here. The session was not in the copy, so this shard adds it when its first command
- * arrives (ADR 0014).
+ * <p>This shard can receive a command of a session that another shard opened. When a slot moves here, this shard gets a
+ * copy of the old owner's sessions. However, a client that has not learned of the move may open a session at the old
+ * owner after that copy was made. This shard adds such a session when the session's first command arrives (ADR 0014).
  *
- * <p>A session may also be missing from this table because it was closed, either here or by a shard from which this
- * shard received slots. A command of a closed session may already have been applied. This shard therefore rejects a
- * command whose session is missing, unless it can rule out that the session was closed.
+ * <p>A session can also be missing from this table because the session was closed, either by this shard or by a
+ * previous owner of this shard's slots. A command of a closed session may already have been applied. This shard
+ * therefore accepts a command of a missing session only if the session has certainly never been closed.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -150,10 +149,12 @@ final class SessionTable {
     }
 
     /**
-     * Discards results if the sessions exceed the heap limit. The results of the least recently used sessions go first,
-     * because those sessions are probably abandoned. If that is not enough, the older half of the results of
-     * {@code present}, the session of the current command, is discarded. The sessions stay open, so no command is
-     * applied twice.
+     * Discards stored results if the sessions exceed the heap limit. The sessions stay open, so no command is applied
+     * twice.
+     *
+     * <p>The results of the least recently used sessions are discarded first, because those sessions are probably
+     * abandoned. If that is not enough, the current command's session ({@code present}) loses the older half of its
+     * results.
      */
     private void makeRoom(@Nullable Session present) {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
@@ -223,12 +224,13 @@ final class SessionTable {
      * <p>If both shards know a session, the merged session keeps the command results from both shards. These results
      * never conflict, because each command was applied only by the shard that owned the command's slot.
      *
-     * <p>If only one of the two shards knows a session, the other shard may have closed that session and discarded its
-     * results. If the session stayed open, a retry could then be applied a second time.
+     * <p>A session that only one of the two merging shards knows is a risk. The other shard may have applied commands
+     * of that session, and then closed the session and discarded the results. If the merged shard kept the session
+     * open, a retry of such a command would be applied a second time.
      *
-     * <p>The merge therefore checks whether the shard that lacks the session has closed any session early, meaning that
-     * the closed session's idle timeout would still not have expired. If so, the merge closes the session that only one
-     * shard knows.
+     * <p>For a session that only one of the two shards knows, the merge therefore examines the other shard. If the
+     * other shard has closed any session early, the merge closes this session too. A session counts as closed early if
+     * its idle timeout would not have expired even now.
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */

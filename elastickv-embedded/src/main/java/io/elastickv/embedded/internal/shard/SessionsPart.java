@@ -34,10 +34,16 @@ import org.jspecify.annotations.Nullable;
  *       The number of parts comes first, followed by each part's length and bytes.
  * </ul>
  *
- * <p>Version 3 of the file is written only while a shard merge is copying slots to this shard, in a series of parts. It
- * adds a third section with the progress of that copy (see {@link PartialCopy}). The section holds the copy's ID, the
- * number of parts applied, the log time (latest applied timestamp) of the latest part, the number of client sessions
- * received from the other shard, and those sessions. The ID and each session are preceded by their length.
+ * <p>Version 3 of the file is written only while a shard merge is copying slots to this shard. This version adds a
+ * third section, which holds the progress of the copy (see {@link PartialCopy}):
+ *
+ * <ul>
+ *   <li>the length of the copy's ID, followed by the ID;
+ *   <li>the number of parts of the copy that have been applied;
+ *   <li>the log time (the latest applied timestamp) of the latest part;
+ *   <li>the number of client sessions received from the other shard;
+ *   <li>those sessions, each preceded by its length.
+ * </ul>
  *
  * <p>The sessions follow, least recently used first. One special session with the ID 0 stands for all closed sessions,
  * and only its time of last use is meaningful. Each session consists of:
@@ -53,8 +59,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the result's sequence number, relative to the session's lowest retained sequence number;
- *   <li>0 if the result contains no values from the store; otherwise a positive number that sorts the results with such
- *       values in log order;
+ *   <li>a number that is 0 if the result contains no values from the store. For the results that contain values, the
+ *       number is positive and gives their order in the log;
  *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
  * </ul>
  */

@@ -63,10 +63,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // While a copy-on-write view of the state is open, it keeps the old versions of modified entries in memory.
-            // A view fails if those versions exceed this limit. The limit starts at a small part of the heap, because a
-            // backup opens a view of every shard at once. Each time a view exceeds the limit, the limit doubles for the
-            // next view, up to a quarter of the heap.
+            // The memory limit for a copy-on-write view of the state. An open view keeps the old versions of modified
+            // entries in memory, and fails if those versions exceed this limit. The memory limit of a view starts at a
+            // small part of the heap, because a backup opens a view of every shard at once. Each time a view exceeds
+            // the limit, the limit doubles for the next view, up to a quarter of the heap.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -78,10 +78,11 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Creates a state machine to which no entry has been applied.
      *
      * @param shardId the ID of the shard
-     * @param epoch the ownership epoch, a number that grows whenever the shard's slots change; the shard returns it
-     *     when it rejects a request for a slot that it does not own
+     * @param epoch the version of the shard's slot assignment, which grows whenever the shard's slots change. The shard
+     *     includes the epoch in its answer to a request for a slot of another shard.
      * @param owned the slots of the shard
-     * @param store an empty store; the state machine takes ownership of it and closes it
+     * @param store an empty store. The state machine takes ownership of the store and is responsible for closing the
+     *     store.
      * @param limits the session limits that apply until a log entry sets others; must be equal on all replicas
      */
     public ShardStateMachine(int shardId, long epoch, SlotRanges owned, ShardStore store, SessionLimits limits) {
@@ -237,12 +238,17 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns the shards that were split off from this shard and cannot yet be recovered on their own. After a crash,
-     * such a shard can be recovered only by replaying its split from this shard's log. May be called from any thread.
+     * Returns the child shards that were split off from this shard and that still depend on this shard's log. After a
+     * crash, such a child can be recovered only by replaying the split from this shard's log. May be called from any
+     * thread.
      *
-     * <p>While the set is not empty, this replica's data, which includes that log, must not be deleted. A checkpoint of
-     * this shard that was taken after one of those splits must not take effect either, because recovery would start
-     * from the checkpoint and skip the split.
+     * <p>While any child shard still depends on this shard's log, two restrictions apply:
+     *
+     * <ul>
+     *   <li>This replica's data must not be deleted, because the data includes the log.
+     *   <li>A checkpoint of this shard that was taken after the child's split must not take effect. Recovery would
+     *       start from that checkpoint and skip the split.
+     * </ul>
      */
     public Set<Integer> unsafeChildren() {
         return ownership.unsafeChildren();
@@ -389,9 +395,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Returns whether the leader should propose a {@link Command.LimitSessions}, which sets the shard's limits for
-     * client sessions and also closes the sessions that have been idle for too long. The result is true if the shard's
-     * limits differ from {@code limits}, or if such an idle session is still open. Must be called on the apply thread.
+     * Returns whether the leader should propose a {@link Command.LimitSessions}. That command sets the shard's limits
+     * for client sessions, and closes the sessions that have been idle for too long. Must be called on the apply
+     * thread.
+     *
+     * <p>The result is true if the shard's current limits differ from {@code limits}. The result is also true if a
+     * session has been idle for too long and is still open.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -425,9 +434,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // The returned data includes a list of client sessions and a log time (the shard's replicated clock). That time
-        // must not be earlier than the moment at which the list was taken. The time at which the slots were handed over
-        // could be too early, because sessions may have been closed since, so the current log time is used.
+        // The returned data includes a list of client sessions and a log time (the shard's replicated clock). The log
+        // time must not be earlier than the moment at which the list of sessions was taken. This method therefore uses
+        // the current log time. The time of the handover could be too early, because sessions may have been closed
+        // since the handover.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
@@ -502,7 +512,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         while (true) {
             AppliedState before = state;
             QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
-            // A replaced state can share its store with the new state, but does not see the new state's locks.
+            // The state may have been replaced during the query. An old state can share its store with the new state
+            // and see new data, but does not see the locks of the new state.
             if (before == state || !(query instanceof RangeQuery.InSlot)) {
                 return result;
             }
@@ -531,8 +542,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /**
      * Answers a read that does not need to be linearizable. A key that has expired by {@code clockMillis} is reported
-     * as absent, even if the timestamps of the applied commands have not reached its expiry time yet. In that case,
-     * {@link #query} would return {@link QueryResult.NeedsTime}.
+     * as absent. Unlike {@link #query}, this method never returns {@link QueryResult.NeedsTime}, even if the timestamps
+     * in the log have not reached the key's expiry time yet.
      *
      * @param clockMillis the clock of the answering node
      */

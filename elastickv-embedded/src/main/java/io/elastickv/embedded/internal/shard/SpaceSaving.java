@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * is recorded as the counter's {@code error}. A key's true count therefore lies between {@code count - error} and
  * {@code count}.
  *
- * <p>All counts are repeatedly multiplied by the same factor, so that they reflect recent traffic. The errors shrink by
- * that factor too, so they remain valid.
+ * <p>All counts are periodically multiplied by the same factor, so that old traffic fades out. Each counter's error is
+ * multiplied by that factor too, so the error bounds remain valid.
  *
  * <p>If keys arrive at a high rate, only a random sample of them is counted. {@link #offer} may be called from any
  * thread and never blocks: if another thread is using the counters, the key is not counted.
@@ -46,8 +46,8 @@ final class SpaceSaving {
     private double total;
 
     /**
-     * The value n - 1, where n is a power of two and one in n keys is counted on average. {@link #offer} reads this
-     * field without the lock.
+     * Controls the sampling: on average, one in {@code sampleMask + 1} keys is counted. {@code sampleMask + 1} is
+     * always a power of two. {@link #offer} reads this field without the lock.
      */
     private volatile int sampleMask;
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 
 /**
- * Creates the child replica when a shard splits. The required steps, their order and the recovery from a crash between
- * them are described in docs/adr/0013-splits-in-the-parents-log.md.
+ * Creates the replica of the new shard (the child) when a shard splits. docs/adr/0013-splits-in-the-parents-log.md
+ * describes the required steps in order, and how to recover from a crash between two steps.
  */
 @FunctionalInterface
 public interface SplitHost {
@@ -20,10 +20,12 @@ public interface SplitHost {
      * Takes over the state of a child shard. Called on the parent's apply thread while the split entry is applied,
      * including during a replay of the log. Must not block. An exception fails the parent's replica.
      *
-     * <p>The new shard (the child) continues the log indexes of the shard that is split (the parent). The child's
-     * {@link ShardStateMachine#appliedIndex} is the index of the split entry in the parent's log. The child's own log
-     * starts after that index, with the term {@link #FIRST_TERM}. Key versions and session IDs are derived from log
-     * indexes, so they continue to grow from the parent's values.
+     * <p>The new shard (the child) continues the log indexes of the shard that is split (the parent). For example, if
+     * the split entry has index 100 in the parent's log, the child's {@link ShardStateMachine#appliedIndex} is 100. The
+     * child's own log starts at index 101, with the term {@link #FIRST_TERM}.
+     *
+     * <p>Key versions and session IDs are derived from log indexes. In the child, they therefore continue to grow from
+     * the parent's values.
      *
      * <p>The implementation owns the child and must close it. After this method returns, another thread may apply
      * entries to the child, provided that the child is safely published to that thread.
@@ -39,8 +41,9 @@ public interface SplitHost {
     void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child);
 
     /**
-     * Reports that the shard's slots or its ownership epoch (the version of its slot assignment) have changed other
-     * than by a split. Called on the apply thread, including during a replay. Must not block or throw.
+     * Reports a change of the shard's slots or of the shard's epoch (the version of the slot assignment). Splits are
+     * not reported through this method. Called on the apply thread, including during a replay of the log. Must not
+     * block or throw.
      */
     default void ownerChanged(ShardStateMachine shard) {}
 

@@ -10,10 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy-on-write view of a shard's state at one log index, called a capture. The apply thread continues while the view
- * is written to disk. When the apply thread modifies an entry that has not been written yet, it preserves the old
- * version for the view. If the preserved entries grow too large or the state is replaced, the view fails and its memory
- * is freed.
+ * A copy-on-write view of a shard's state at one log index, called a capture. The shard keeps applying commands while
+ * the view is written to disk. Before a command modifies an entry that is not on disk yet, the entry's old version is
+ * preserved for the view.
+ *
+ * <p>The view fails, and its memory is freed, if the preserved entries grow too large or if the shard's state is
+ * replaced.
  */
 public final class StateCapture implements CheckpointSource, AutoCloseable {
 
@@ -93,8 +95,8 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     }
 
     /**
-     * Returns the parts of this view, each of which becomes one file of the checkpoint. The part with the client
-     * sessions comes first, because it is small and its memory can be released as soon as it is written.
+     * Returns the parts of this view. Each part becomes one file of the checkpoint. The client sessions come first,
+     * because that part is small and its memory can be released as soon as the file is written.
      */
     @Override
     public List<Part> parts() {

@@ -49,10 +49,9 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
-        // If a merge was copying slots to the shard, the checkpoint also has entries in slots with higher numbers than
-        // those that the shard owns. Only the checkpoint's sessions file names the last copied slot, and that file has
-        // not been read yet. The store therefore first accepts all higher slots, and its slot range is reduced after
-        // loading.
+        // Let the store accept all higher slots for now, and reduce its slot range after loading. If a merge was
+        // copying slots to the shard, the checkpoint has entries above the shard's own slots. The last copied slot is
+        // recorded only in the sessions file, which has not been read yet.
         boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)
@@ -81,9 +80,9 @@ public final class StateLoad implements AutoCloseable {
     }
 
     /**
-     * Returns the loader for a file. A checkpoint can hold data both for slots that the shard owns and for slots that
-     * it has handed to another shard. These two kinds of data go into different stores, each with its own loader. No
-     * file mixes the two kinds, so one loader handles the whole file.
+     * Returns the loader for a file of the checkpoint. There are two loaders, which fill different stores. One loads
+     * the slots that the shard owns, and the other loads the slots that the shard has handed to another shard. A file
+     * never mixes the two kinds of slots.
      */
     private StoreLoader loaderOf(CheckpointFile file) {
         GivenSlots away = manifest.given();

@@ -19,11 +19,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a shard's store so that a merge can copy slots from one shard (the source) to another (the target); see ADR
- * 0041. On the source, the wrapper records which keys change during the copy. On the target, the wrapper keeps
- * {@link #clear} from deleting the entries that have been copied so far. The wrapper also feeds the
- * {@link ChangeJournal} while transactions read from the replica. Every write of the shard passes through the wrapper,
- * so no command can bypass it.
+ * Wraps a shard's store and observes all writes. Every write of the shard passes through the wrapper, so no command can
+ * bypass it. The wrapper has three tasks:
+ *
+ * <ul>
+ *   <li>While a merge copies slots from this shard, the wrapper records which keys change (ADR 0041).
+ *   <li>While a merge copies slots to this shard, the wrapper keeps {@link #clear} from deleting the copied entries.
+ *   <li>While transactions read from the replica, the wrapper feeds the {@link ChangeJournal}.
+ * </ul>
  */
 final class TrackedStore implements ShardStore {
 
@@ -32,7 +35,10 @@ final class TrackedStore implements ShardStore {
 
     /** The receiver of the current batch's changes, or null if the batch's slot is not tracked. */
     private @Nullable ChangedKeys batchChanges;
-    /** The changes of the current batch. They are reported after the batch, when readers can see them. */
+    /**
+     * The changes of the current batch. The changes are reported only after the batch has ended, when readers can see
+     * the new values.
+     */
     private final List<Consumer<ChangedKeys>> batch = new ArrayList<>();
 
     /** The slots that {@link #clear} empties, or null for all slots. */
@@ -172,7 +178,8 @@ final class TrackedStore implements ShardStore {
                 }
             }
         }
-        // Starting the copy again is cheaper than reporting every slot, because the slots are empty.
+        // If a merge is copying these slots, invalidate the copy so that the merge starts over. The slots are now
+        // empty, so a new copy is cheaper than reporting the removal for every slot.
         ChangedKeys changes = tracked.get();
         if (changes != null) {
             untrack(changes);

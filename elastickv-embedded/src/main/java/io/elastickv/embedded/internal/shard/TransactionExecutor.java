@@ -90,7 +90,10 @@ final class TransactionExecutor {
         return result;
     }
 
-    /** Applies either all parts or none, and returns the result of the first part if nothing else prevented that. */
+    /**
+     * Applies either all parts or none. If the parts are applied, returns the result of the first part. Otherwise
+     * returns the result that explains the refusal.
+     */
     private CommandResult applyAll(TransactionCommand command, List<Part> parts) {
         Blocker blocker = system.intents.admit(command);
         if (blocker != null) {
@@ -130,14 +133,18 @@ final class TransactionExecutor {
         if (commit && intent.legacy()) {
             run(new AtomicBatch(List.of(), intent.batch().steps()), system.entries.now());
         } else if (commit) {
-            // Locked keys are neither changed nor evicted. Running the steps as of the prepare therefore gives the same
-            // outcome as running them then, even if a key has expired in between.
+            // Run the steps with the time of the prepare instead of the current time. The locked keys have been neither
+            // changed nor evicted since, so the outcome is the same as it would have been at the prepare. This holds
+            // even if a key has expired in between.
             applyWrites(intent.batch().steps(), intent.millis());
         }
         system.intents.remove(intent);
     }
 
-    /** Applies steps without returning values, because a result that is too large would reject the steps. */
+    /**
+     * Applies steps without asking for values in their results. If the results contained values and became too large,
+     * the steps would be rejected.
+     */
     private void applyWrites(List<Command.Step> steps, long nowMillis) {
         List<Command.Step> writes = new ArrayList<>(steps.size());
         for (Command.Step step : steps) {

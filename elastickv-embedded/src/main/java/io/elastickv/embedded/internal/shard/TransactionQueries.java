@@ -123,7 +123,8 @@ final class TransactionQueries {
             if (evenExpired == null) {
                 keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
             } else if (value == null) {
-                // An expiry has no version, so nothing shows that the key was absent at any earlier time.
+                // The key has expired. An expiry has no version, so it is unknown since which version the key has been
+                // absent. Claim nothing about earlier versions.
                 keys.add(new KeyState(null, 0, version + 1));
             } else {
                 bytes += value.value().length;
@@ -167,7 +168,10 @@ final class TransactionQueries {
         return null;
     }
 
-    /** The caller compares the earliest expiry time of the range with the time of the answer. */
+    /**
+     * Checks whether a key range is still as a transaction has read it. The transaction detects expired entries itself,
+     * by comparing the range's earliest expiry time with the time in the answer.
+     */
     private @Nullable QueryResult checkRange(int slot, Precondition.OnRange range, long since) {
         if (!state.owned.contains(slot)) {
             return new QueryResult.WrongShard(state.epoch);

@@ -1,6 +1,6 @@
 /**
- * The deterministic state machine of a shard. It applies each command in the log to the shard's storage exactly once,
- * and it answers queries.
+ * The deterministic state machine of a shard. The state machine applies each command in the log to the shard's storage
+ * exactly once, and answers queries.
  *
  * <p>Large because applying one log entry updates the stored data, the client sessions and the load measurements
  * together.
