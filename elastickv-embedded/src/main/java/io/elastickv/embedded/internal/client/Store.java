@@ -103,8 +103,8 @@ public final class Store {
     }
 
     /**
-     * Returns a store whose requests wait for capacity instead of being rejected when the node has too many operations
-     * in flight.
+     * Returns a store that handles overload differently. If the node has too many operations in flight, the new store's
+     * requests wait instead of being rejected.
      */
     public Store patient() {
         return new Store(router, callbacks, timeoutNanos, acrossSlots, new Requests(router, true));

@@ -18,7 +18,7 @@ public record InventoryAnswer(int lastSlot, List<Item> items, boolean more) impl
     static final int MAX_ID_BYTES = CommandLimits.MAX_KEY_BYTES + 8;
 
     /**
-     * The part of a map or a watch that lies in the slots of the page.
+     * The figures of one map or watch, restricted to the slots that the page covers.
      *
      * @param id the key prefix of a map, or the encoded {@link KeySelector} of a watch
      * @param entries the number of entries of a map; 0 for a watch

@@ -16,7 +16,10 @@ public record KeyChange(ChangePosition position, Kind kind, byte[] key, byte[] v
         implements Writable {
     private static final List<Kind> KINDS = List.of(Kind.PUT, Kind.DELETE, Kind.EXPIRE);
 
-    /** Is written before the kind of a change that has a previous value. Requires cluster version 3. */
+    /**
+     * A marker byte for a change that includes the key's previous value. The marker is written before the kind of the
+     * change. Requires cluster version 3.
+     */
     private static final byte HAS_PREVIOUS = 3;
 
     /** Creates a change without a previous value. */

@@ -38,7 +38,10 @@ public sealed interface RangeQuery extends Query.OnSlot {
         /** The maximum number of entries in a page. Writes to the slot wait while a page is read. */
         public static final int MAX_ENTRIES = 1_000;
 
-        /** A page ends with the entry that brings the total size of the keys and values to this number of bytes. */
+        /**
+         * The size limit of a page. Entries are added until their keys and values have reached this number of bytes, so
+         * the last entry may exceed the limit.
+         */
         public static final int MAX_BYTES = 4 << 20;
 
         public Page {

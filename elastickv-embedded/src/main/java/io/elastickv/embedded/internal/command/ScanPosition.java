@@ -18,8 +18,8 @@ import java.util.zip.CRC32C;
  *
  * @param hash the key hash; not negative
  * @param scanId a random nonzero ID that stays the same for all pages of one scan, or 0 if the ID is unknown. The
- *     current release ignores the ID. The ID is kept for rolling upgrades: a replica of release 0.1.0 uses the ID to
- *     find the list of keys that it built for an earlier page of the scan.
+ *     current release ignores the ID, which is kept only for rolling upgrades. A replica of release 0.1.0 builds a list
+ *     of keys for a scan, and uses the ID to find that list for later pages.
  */
 public record ScanPosition(int slot, int hash, int scanId) {
 

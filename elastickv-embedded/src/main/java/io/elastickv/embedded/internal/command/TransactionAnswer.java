@@ -13,7 +13,10 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
 
     /** The state of some keys as of one version of their slot. */
     record Observed(long version, List<Seen> keys) implements TransactionAnswer {
-        /** The state of a key. The key has not been written or deleted after the version {@code unchangedSince}. */
+        /**
+         * The state of a key, together with a version ({@code unchangedSince}) after which the key has been neither
+         * written nor deleted.
+         */
         public record Seen(@Nullable StoredValue value, long unchangedSince) implements Writable {
 
             @Override
@@ -70,7 +73,10 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         UNCHANGED,
         /** The key or range is as it was read, but may have been different in the meantime. */
         EQUAL,
-        /** The key or range is not as it was read, or the key is known to have been different in the meantime. */
+        /**
+         * The key or range has changed since it was read. This includes a key that is known to have changed and changed
+         * back.
+         */
         CHANGED
     }
 

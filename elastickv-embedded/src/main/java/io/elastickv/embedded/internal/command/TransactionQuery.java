@@ -15,8 +15,8 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
      * Reads keys of one slot for a transaction while the second cluster version is active. The result is
      * {@link TransactionAnswer.Observed}.
      *
-     * @param yields whether a replica of release 0.1 lets a waiting writer of the keys go first; later releases queue
-     *     writers at the leader and ignore this flag
+     * @param yields affects only replicas of release 0.1, which let a waiting writer of the keys go first if the flag
+     *     is set. Later releases queue writers at the leader and ignore the flag.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
 

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the number and the total size of the operations that this node's callers have in flight.
  *
- * <p>When a limit is reached, a <em>patient</em> operation waits for capacity, and any other operation is rejected.
- * Large operations wait in a separate queue, so that a large write that does not fit cannot hold up small operations
- * that do fit. This class is thread-safe.
+ * <p>When a limit is reached, a new operation is rejected, unless the operation is marked as <em>patient</em>. A
+ * patient operation waits for capacity. Large operations wait in a separate queue, so that a large write that does not
+ * fit cannot hold up small operations that do fit. This class is thread-safe.
  */
 final class Admission {
 

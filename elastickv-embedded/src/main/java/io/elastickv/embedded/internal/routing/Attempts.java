@@ -57,10 +57,16 @@ final class Attempts {
                 @Nullable String hint,
                 @Nullable QueryResult result);
 
-        /** Called if the attempt has waited in the leader's queue for as long as its {@link WaitTerms} allowed. */
+        /**
+         * Called if the request is still in the leader's queue after the maximum waiting time of one attempt (see
+         * {@link WaitTerms}).
+         */
         void onStillWaiting(ShardOperation operation, int attempt, long ticket);
 
-        /** Called if the leader has not proposed the command because the command's transaction has to yield. */
+        /**
+         * Called if the leader has not proposed the command, because the command's transaction must give up in favor of
+         * another transaction.
+         */
         void onConflict(ShardOperation.Write write, int attempt, Blocker blocker);
 
         /** Returns whether the operation is still at this shard, and has neither ended nor begun another attempt. */

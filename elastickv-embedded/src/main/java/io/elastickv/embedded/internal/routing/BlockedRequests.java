@@ -27,8 +27,8 @@ final class BlockedRequests<R> implements Completion<R> {
     /**
      * Creates the retry loop for one request.
      *
-     * @param own the transaction to which the request belongs, or null; a transaction waits only for younger
-     *     transactions, which prevents deadlocks
+     * @param own the transaction to which the request belongs, or null. A transaction waits only for younger
+     *     transactions, which prevents deadlocks.
      */
     BlockedRequests(
             Scheduler scheduler,

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>If a transaction may already hold locks, its prepare or commit waits only for younger transactions: for their
- *       prepared writes (intents), prepares and commits. Such waits cannot form a cycle, so any other request may
- *       safely wait for a prepare or commit.
+ *   <li>If a transaction may already hold locks, the transaction's prepare or commit waits only for younger
+ *       transactions. The wait may be for a younger transaction's prepare, commit or prepared writes. Such waits cannot
+ *       form a cycle, so any other request may safely wait for a prepare or commit.
  *   <li>A transaction takes its key locks shard by shard, in ascending order of the slots. A request that breaks this
  *       order never waits for a key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other

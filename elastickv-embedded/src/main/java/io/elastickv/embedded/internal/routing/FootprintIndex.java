@@ -130,7 +130,7 @@ final class FootprintIndex {
         return queues;
     }
 
-    /** Returns the queues of the requests that use a range in one of the footprint's slots. */
+    /** Returns the queues of the requests that use a key range in any of the slots that the given footprint touches. */
     private Iterable<NavigableMap<Long, LockRequest>> rangeQueues(Footprint footprint) {
         if (rangesBySlot.isEmpty()) {
             return List.of();

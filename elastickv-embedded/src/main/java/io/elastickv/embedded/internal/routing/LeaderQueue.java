@@ -165,7 +165,7 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         new BlockedQuery(this, table, loop, query, terms, reply, run).await(blocked);
     }
 
-    /** Gives up the place of a query whose latest attempt was not blocked. */
+    /** Removes a query from the leader's queue, because the query's latest attempt was no longer blocked. */
     void leave(long ticket) {
         table.leave(ticket);
         scheduleTimers();

@@ -55,7 +55,9 @@ final class LockRequest {
         /** Called before the request starts to wait. Returns false if there is no memory for the request. */
         boolean reserveMemory();
 
-        /** Called when the attempt has waited for as long as its terms allow. */
+        /**
+         * Called if the request is still waiting after the maximum waiting time of one attempt (see {@link WaitTerms}).
+         */
         void stillWaiting(long ticket);
 
         /** Called if the table drops the request, which the client should then send again. */

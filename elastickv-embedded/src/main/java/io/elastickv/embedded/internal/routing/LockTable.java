@@ -39,7 +39,10 @@ final class LockTable {
     /** How long a request keeps its place between two attempts. */
     static final long PLACE_KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The interval at which a request checks whether the transaction that it waits for is stuck. */
+    /**
+     * The interval at which a waiting request checks whether the transaction that blocks it is stuck. A transaction is
+     * stuck if the leader has failed to commit or abort it.
+     */
     private static final long STUCK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** The leader's clocks and its applied state. */
@@ -186,7 +189,7 @@ final class LockTable {
 
     /**
      * Releases the key locks that a transaction attempt holds in this shard. Prepares and lock requests that are still
-     * waiting under the same ID are refused too. If they were granted later, nobody would release their locks.
+     * waiting under the same ID are refused. The attempt has ended, so locks granted later would never be released.
      */
     void unlock(TransactionId attempt) {
         List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);
@@ -224,7 +227,10 @@ final class LockTable {
         return timers.isEmpty() ? Long.MAX_VALUE : timers.first().dueNanos - leader.nowNanos();
     }
 
-    /** Ends the waits, key locks and kept places whose time is up. */
+    /**
+     * Handles everything in the table that has timed out: waiting requests, key locks, and queue positions that were
+     * kept for a retry.
+     */
     void runTimers() {
         decideAll();
         while (nanosUntilNextTimer() <= 0) {
@@ -320,7 +326,7 @@ final class LockTable {
         return leader.intents().transactions.isStuck(transaction);
     }
 
-    /** Lets later requests pass a request whose wait may not end soon. */
+    /** Sets aside a request that may have to wait for a long time, so that later requests do not queue behind it. */
     private void park(LockRequest request) {
         request.moveTo(conflicts.parked);
         wake(request.dependents);

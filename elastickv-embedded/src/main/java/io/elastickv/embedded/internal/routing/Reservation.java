@@ -6,8 +6,8 @@ import io.elastickv.api.ElastickvException;
  * Capacity that is reserved in the node's {@link Admission} for a call that sends several commands. The commands
  * themselves are then sent as {@link Router#ALWAYS_ADMITTED}.
  *
- * <p>A transaction must be admitted as a whole. If a transaction waited for capacity while holding locks, the requests
- * that wait for those locks could occupy all the capacity and cause a deadlock.
+ * <p>A transaction must reserve capacity for all its commands at once. If a transaction waited for more capacity while
+ * holding locks, a deadlock could occur. The requests that wait for those locks could occupy all the capacity.
  */
 final class Reservation extends ShardOperation {
     private final Completion<Runnable> completion;

@@ -121,7 +121,7 @@ final class RouterProtocol {
         return request(shard, slot, flags, WaitTerms.UNSTATED, body);
     }
 
-    /** Encodes a request that may wait in the leader's queue on the given terms. */
+    /** Encodes a request that may wait in the leader's queue, under the conditions given in {@code terms}. */
     static byte[] request(int shard, int slot, int flags, WaitTerms terms, byte[] body) {
         return ByteWriter.encode(out -> {
             out.putByte(VERSION).putInt(shard).putShort(slot).putByte(terms.stated() ? flags | FLAG_TERMS : flags);

@@ -14,7 +14,7 @@ interface Routes {
     @Nullable
     RouteTable table();
 
-    /** Records the slot owners and their leaders that another node has reported. */
+    /** Records which shards own which slots, and the leaders of those shards, as reported by another node. */
     void learn(List<Owner> owners);
 
     /**

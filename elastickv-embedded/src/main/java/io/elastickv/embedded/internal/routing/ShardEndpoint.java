@@ -45,7 +45,10 @@ public final class ShardEndpoint {
 
     /** Receives the outcome of a query that may wait in the leader's lock table. */
     interface ReadReply extends QueryReply {
-        /** Called on the event loop if the query has waited for as long as its terms allow. */
+        /**
+         * Called on the event loop if the query is still waiting after the maximum waiting time of one attempt (see
+         * {@link WaitTerms}).
+         */
         void stillWaiting(long ticket);
     }
 
@@ -54,10 +57,16 @@ public final class ShardEndpoint {
         /** Called before the command starts to wait. Returns false if there is no memory for a waiting command. */
         boolean reserveMemory();
 
-        /** Called if the command was not proposed, and has waited for as long as its terms allow. */
+        /**
+         * Called if the command has not been proposed and is still waiting after the maximum waiting time of one
+         * attempt (see {@link WaitTerms}).
+         */
         void stillWaiting(long ticket);
 
-        /** Called if the command was not proposed, because its transaction has to yield. */
+        /**
+         * Called if the command was not proposed, because the command's transaction must give up in favor of another
+         * transaction.
+         */
         void conflicted(Blocker blocker);
     }
 

@@ -86,7 +86,10 @@ abstract class ShardOperation {
         /** The client session, or 0 while the command has no sequence number. */
         long sessionId;
 
-        /** The time at which the session was opened, by the log time of the shard that opened it. */
+        /**
+         * The time at which the session was opened, according to the timestamps in the log of the shard that opened the
+         * session.
+         */
         long openedMillis;
 
         long sequence;

@@ -14,7 +14,7 @@ import java.util.Map;
  * the primary slot. This class covers the primary slots in this shard. Must be used on the apply thread.
  */
 public final class Decisions {
-    /** A committed transaction whose prepared slots may not have applied their writes yet. */
+    /** A transaction that has committed, but whose prepared writes may not have been applied in all slots yet. */
     public record Unfinished(CommitRecord commit, Liveness liveness) {}
 
     private final SystemEntries entries;

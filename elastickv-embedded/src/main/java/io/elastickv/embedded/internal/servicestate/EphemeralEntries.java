@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * such entry, the session has a ticket that records the version of the value. When the ticket ends, the key is deleted,
  * but only if the key still has that version.
  *
- * <p>Each {@code data} parameter applies a write to an ordinary key, unless a transaction has locked the key.
+ * <p>Several methods have a parameter named {@code data}. That function applies a write command to an ordinary key,
+ * unless a transaction has locked the key.
  */
 final class EphemeralEntries {
     private static final byte[] NO_VALUE = {};
@@ -70,7 +71,10 @@ final class EphemeralEntries {
         return new CoordinationResult.Leased(written.version());
     }
 
-    /** Revokes the tickets of a record whose values have been replaced or deleted. */
+    /**
+     * Checks a session's ephemeral entries in one slot. If an entry's value has been replaced or deleted, the session's
+     * ticket for that entry is revoked.
+     */
     void revokeReplaced(SessionRecord record) {
         record.tickets.values().stream()
                 .filter(ticket -> ticket.state() == State.EPHEMERAL && !isCurrent(ticket))

@@ -105,7 +105,10 @@ final class Feed {
         trimmed.forEach(History::save);
     }
 
-    /** Returns the position that separates all past changes from all future changes. */
+    /**
+     * Returns the current end of the recorded changes. All past changes are before this position, and all future
+     * changes are after it.
+     */
     ChangePosition head() {
         ChangePosition head = ChangePosition.NOW;
         for (History history : histories.values()) {

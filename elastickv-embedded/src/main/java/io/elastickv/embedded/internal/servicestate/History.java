@@ -12,10 +12,10 @@ import java.util.UUID;
 
 /**
  * The registration of one watch for a range of slots, together with the recent changes in those slots. The registration
- * is a system entry in the first slot of the range. A {@link ChangeLog} holds the changes.
+ * is stored as an internal entry in the first slot of the range. A {@link ChangeLog} holds the changes.
  */
 final class History {
-    /** Follows the fields of a stored registration if {@link #usesBlocks} is true. */
+    /** A marker byte that is appended to a stored registration if {@link #usesBlocks} is true. */
     private static final byte USES_BLOCKS = 1;
 
     final UUID watch;
@@ -86,8 +86,8 @@ final class History {
     History divideBefore(int slot) {
         History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);
         upper.usesBlocks = usesBlocks;
-        // The lower part gets the new log because that part is usually smaller: a merge splits off
-        // many small slot ranges from the lower end.
+        // Move the changes of the lower slots to the new log, because there are usually fewer of them. A shard merge
+        // splits off many small slot ranges from the lower end.
         upper.changes = changes;
         changes = changes.removeSlotsBelow(slot);
         lastSlot = slot - 1;
@@ -204,7 +204,10 @@ final class History {
         save();
     }
 
-    /** Returns the position that separates all past changes from all future changes. */
+    /**
+     * Returns the current end of the recorded changes. All past changes are before this position, and all future
+     * changes are after it.
+     */
     ChangePosition head() {
         return changes.isEmpty() ? floor : floor.max(changes.newestPosition());
     }

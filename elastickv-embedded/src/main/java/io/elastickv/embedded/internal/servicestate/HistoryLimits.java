@@ -89,7 +89,10 @@ public final class HistoryLimits {
         }
     }
 
-    /** Removes the entries that arrived with merged slots. Those entries name the nodes of another shard. */
+    /**
+     * Removes the stored limits that a merge has brought along with the slots of another shard. Those limits belong to
+     * the nodes of the other shard.
+     */
     void removeMerged() {
         entries.keysFrom(entries.firstSlot + 1, ReservedKeys.HISTORY_LIMITS).forEach(entries::remove);
     }

@@ -13,7 +13,8 @@ import java.util.List;
  * The requirements and pending writes that a transaction has prepared in one slot.
  *
  * @param millis the log time of the prepare
- * @param legacy whether a command of cluster version 2 stored the intent, which then keeps the rules of that version
+ * @param legacy whether a command of cluster version 2 prepared the transaction. If so, the intent follows the rules of
+ *     version 2 until the transaction ends.
  */
 public record Intent(TransactionId id, int slot, Command.AtomicBatch batch, long millis, boolean legacy)
         implements Writable {

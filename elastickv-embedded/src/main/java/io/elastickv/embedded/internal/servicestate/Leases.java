@@ -187,7 +187,10 @@ public final class Leases {
         return new CommandResult.Covered(entries.lastSlot);
     }
 
-    /** Removes all the tickets before granting any permits, so that no permit goes to a ticket that is ending. */
+    /**
+     * Ends the given lock requests (tickets). All of them are removed before any freed permits are granted, so that no
+     * permit goes to another request that is about to end.
+     */
     private void end(Collection<StoredTicket> tickets, Function<Command, CommandResult> data) {
         Set<LockQueue> changed = new LinkedHashSet<>();
         for (StoredTicket ticket : tickets) {

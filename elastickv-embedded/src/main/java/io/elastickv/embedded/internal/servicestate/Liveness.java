@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
  * heartbeats still arrive. This can happen when the commit is waiting for an unavailable shard.
  */
 public final class Liveness {
-    /** The next step for the leader. After a probe or a resolution, the leader must report the end of that work. */
+    /**
+     * The next step that the leader should take for a transaction. If the step is a probe of the log or an attempt to
+     * end the transaction, the leader must report when that step has ended.
+     */
     public enum Action {
         WAIT,
         PROBE,
@@ -41,7 +44,10 @@ public final class Liveness {
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
-    /** After a probe, the leader waits this many times the duration of the probe for a delayed heartbeat. */
+    /**
+     * The leader measures how long an empty entry (a probe) takes through the log. The leader then waits this many
+     * times as long for a delayed heartbeat.
+     */
     private static final int PROBE_DURATIONS = 4;
 
     /**

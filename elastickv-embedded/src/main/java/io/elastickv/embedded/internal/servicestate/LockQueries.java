@@ -59,7 +59,7 @@ record LockQueries(SystemEntries entries, Locks locks) {
 
     CoordinationAnswer.Locks list(CoordinationQuery.Locks query, long nowMillis) {
         Name after = new Name(query.slot(), query.afterName());
-        // A page has at most PAGE_ITEMS names, so the cost of a page does not depend on the number of held locks.
+        // Take at most PAGE_ITEMS lock names, so that the cost of a page does not depend on the number of held locks.
         NavigableSet<Name> names = new TreeSet<>();
         locks.queues.tailMap(after, false).keySet().stream().limit(PAGE_ITEMS).forEach(names::add);
         entries.keysFrom(query.slot(), ReservedKeys.QUEUE).forEach(key -> names.add(Name.of(Leases.nameOf(key))));

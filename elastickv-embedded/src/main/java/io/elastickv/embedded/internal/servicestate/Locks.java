@@ -266,7 +266,7 @@ final class Locks {
         return new CoordinationResult.Leased(token);
     }
 
-    /** Returns the permits that the version 2 tickets hold or wait for. */
+    /** Returns the number of permits that the lock's requests of cluster version 2 hold or wait for. */
     private long occupiedPermits(Name name, TicketQueue old) {
         long permits = 0;
         for (TicketQueue.Place place : old.places) {

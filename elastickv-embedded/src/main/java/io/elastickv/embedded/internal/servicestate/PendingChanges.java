@@ -36,7 +36,10 @@ final class PendingChanges {
 
     private final List<Pending> changes = new ArrayList<>();
 
-    /** The histories that have missed a change of the current command, because its previous value did not fit. */
+    /**
+     * The watch histories that could not record a change of the current command, because the key's previous value
+     * exceeded the size limit.
+     */
     private final Set<History> incomplete = new LinkedHashSet<>();
 
     private int previousBytes;
@@ -66,8 +69,9 @@ final class PendingChanges {
     }
 
     /**
-     * Hands over the pending changes and clears this object. First, each change of a complete history is passed to
-     * {@code append}. Then each history that has missed a change is passed to the second callback.
+     * Hands over the pending changes and clears this object. If a history has missed one of the command's changes, the
+     * history is passed to {@code restart}. The changes for all other histories are passed to {@code append}, before
+     * any call of {@code restart}.
      */
     void drain(BiConsumer<History, KeyChange> append, Consumer<History> restart) {
         if (changes.size() > 1) {

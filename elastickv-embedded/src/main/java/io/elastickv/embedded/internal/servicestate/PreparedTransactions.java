@@ -40,7 +40,10 @@ public final class PreparedTransactions {
     private final Map<TransactionId, Prepared> byId = new LinkedHashMap<>();
     private Supplier<Set<TransactionId>> blocking = Set::of;
 
-    /** Sets the source of {@link #blocking}, which is the leader's lock table. */
+    /**
+     * Sets the function with which {@link #blocking} finds the transactions that block other requests. The function
+     * asks the leader's lock table.
+     */
     public void findBlockingWith(Supplier<Set<TransactionId>> source) {
         blocking = source;
     }

@@ -92,7 +92,10 @@ final class SessionRecord implements Writable {
         return true;
     }
 
-    /** Continues the measurement of the instance that represented this record before the state was rebuilt. */
+    /**
+     * Takes over how long the lease has been running from {@code before}. {@code before} represented the same record
+     * until the shard's state was rebuilt.
+     */
     void continueFrom(SessionRecord before) {
         seenVersion = before.seenVersion;
         dueNanos = before.dueNanos;

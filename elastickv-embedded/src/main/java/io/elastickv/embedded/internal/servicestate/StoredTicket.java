@@ -40,14 +40,20 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         DRAINING,
         /** Owns an ephemeral value. */
         EPHEMERAL,
-        /** Owned an ephemeral value that cannot be deleted yet because a prepared transaction has locked the key. */
+        /**
+         * The ticket has ended, but its ephemeral value cannot be deleted yet, because a prepared transaction has
+         * locked the key.
+         */
         ORPHANED;
 
         boolean isHeld() {
             return this == HELD_AT_ONCE || this == HELD_AFTER_WAIT;
         }
 
-        /** Returns false for the states in which a ticket has ended and outlives its session. */
+        /**
+         * Returns false for the states of a ticket that has ended but must stay stored, possibly for longer than its
+         * session exists.
+         */
         boolean belongsToSession() {
             return this != DRAINING && this != ORPHANED;
         }

@@ -17,8 +17,8 @@ final class AppliedState {
     final SessionTable sessions;
     /**
      * The amount that is added to a write's log index to get the write's version. Keys that came from another shard may
-     * have versions above this shard's log index. The offset ensures that new writes to those keys still get higher
-     * versions.
+     * have versions above this shard's log index. The offset ensures that a new write to such a key still gets a higher
+     * version than the key had before.
      */
     final long versionOffset;
 
@@ -100,7 +100,10 @@ final class AppliedState {
         return journal;
     }
 
-    /** Returns the store that holds a slot which the shard owns or has given away. */
+    /**
+     * Returns the store that holds a slot. The slot may be owned by this shard, or may have been given away with its
+     * entries still stored here.
+     */
     TrackedStore storeOf(int slot) {
         return given != null && given.range().contains(slot) ? given.store() : store;
     }

@@ -24,7 +24,10 @@ final class ChangeJournal {
      */
     static final int CAPACITY = 2_048;
 
-    /** The number of commands without a read of a transaction after which the journal ends. */
+    /**
+     * The journal is dropped after this many commands have been applied without any transaction reading from the
+     * replica.
+     */
     static final int IDLE_COMMANDS = 100_000;
 
     private final long versionOffset;
@@ -115,7 +118,9 @@ final class ChangeJournal {
         return changes;
     }
 
-    /** Returns a version after which no expiry time has been changed without a write. */
+    /**
+     * Returns a version after which no command has changed a key's expiry time without also writing the key's value.
+     */
     long lastExpiryChange() {
         return lastExpiryChange;
     }

@@ -57,7 +57,10 @@ public final class LocalSlot {
     private @Nullable SlotReader lastReader;
     private long lastChangeCount = -1;
 
-    /** The time by which expiry is judged. It advances only when the earlier results are checked. */
+    /**
+     * The time at which keys are tested for expiry. The time advances only when the transaction's earlier results are
+     * checked again.
+     */
     private long snapshotMillis;
 
     private long checkedKeys;
@@ -107,7 +110,8 @@ public final class LocalSlot {
     }
 
     /**
-     * Moves the snapshot to the present state of the slot, and returns whether the earlier results still hold there.
+     * Moves the snapshot to the current state of the slot. Returns whether the transaction's earlier reads are still
+     * valid in that state.
      */
     private boolean confirm(SlotReader reader, List<Command.Requirement> earlier, long clockMillis) {
         lastReader = reader;

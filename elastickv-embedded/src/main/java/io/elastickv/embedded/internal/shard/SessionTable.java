@@ -160,7 +160,7 @@ final class SessionTable {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
             return;
         }
-        // Go one eighth below the limit, to leave room for the next commands.
+        // Discard enough results to get one eighth below the limit, which leaves room for the next commands.
         long enough = limits.maxHeapBytes() - limits.maxHeapBytes() / 8;
         for (Session session : sessions.all()) {
             if (session != present && session.results().span() > 0) {

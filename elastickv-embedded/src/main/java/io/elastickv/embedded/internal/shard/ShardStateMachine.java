@@ -447,8 +447,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Finds the longest range of slots that starts at the shard's lowest slot and holds at most {@code maxBytes} bytes
      * and {@code maxEntries} entries. Returns the number of the range's last slot.
      *
-     * <p>If even the lowest slot holds too much, the result is that slot's number minus one. If the shard owns no
-     * slots, the result is -1. This method reads counters instead of entries, and may be called from any thread.
+     * <p>If the shard owns no slots, the result is -1. If the lowest slot alone exceeds a limit, the result is that
+     * slot's number minus one. This method reads counters instead of entries, and may be called from any thread.
      */
     public int measure(long maxBytes, long maxEntries) {
         return read(present -> present.owned.isEmpty()

@@ -66,7 +66,8 @@ final class SlotQueries {
         if (query.afterKey().length == 0) {
             return store.countMap(query.prefix(), query.slot(), last, now);
         }
-        // A node of the previous release counts in pages, and has answered up to a key in the middle of this slot.
+        // The query continues a count that a node of the previous release began. That release counts in pages, and its
+        // last page ended in the middle of this slot.
         KeyInterval unread = KeyInterval.withPrefix(query.prefix()).after(query.afterKey());
         long inSlot = store.read(query.slot(), reader -> reader.count(unread) - reader.countExpired(unread, now));
         return inSlot + (query.slot() < last ? store.countMap(query.prefix(), query.slot() + 1, last, now) : 0);

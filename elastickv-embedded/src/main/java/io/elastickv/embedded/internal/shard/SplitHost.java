@@ -48,8 +48,8 @@ public interface SplitHost {
     default void ownerChanged(ShardStateMachine shard) {}
 
     /**
-     * The Raft term in which the log of a split-off shard starts. It counts as the term of the index just before that
-     * log's first entry.
+     * The Raft term in which the log of a split-off shard starts. Raft also needs a term for the index just before that
+     * log's first entry, and uses this term there too.
      */
     long FIRST_TERM = 1;
 }

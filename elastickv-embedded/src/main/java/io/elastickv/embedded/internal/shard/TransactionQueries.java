@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionQueries {
 
-    /** An answer ends with the value that brings the total size of its values to this number of bytes. */
+    /**
+     * The size limit for the values in an answer. Values are added until their total size has reached this number of
+     * bytes, so the last value may exceed the limit.
+     */
     private static final int MAX_VALUE_BYTES = 4 << 20;
 
     private final AppliedState state;

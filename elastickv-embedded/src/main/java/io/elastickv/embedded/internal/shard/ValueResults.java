@@ -35,8 +35,8 @@ final class ValueResults {
     }
 
     /**
-     * Appends a result that {@link #add} has numbered before, without assigning a new number. Restore the results in
-     * the order of their numbers, and then call {@link #restoreLast}.
+     * Appends a result under the number that {@link #add} assigned to the result earlier. The caller must restore the
+     * results in the order of their numbers, and then call {@link #restoreLast}.
      */
     void restore(Session session, long sequence, int size) {
         values.put(new Key(session.id, sequence), new Value(session, sequence, size));

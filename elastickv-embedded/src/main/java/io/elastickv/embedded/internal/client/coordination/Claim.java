@@ -24,7 +24,10 @@ abstract class Claim {
     /** Completes with the shard's answer to the request, which is a fencing token or a status code. */
     final CompletableFuture<Long> answered = new CompletableFuture<>();
 
-    /** Completes with true when the ticket is granted, or with false if the claim ends first. */
+    /**
+     * Completes with true when the shard grants the lock request. Completes with false if the request is released or
+     * lost before being granted.
+     */
     final CompletableFuture<Boolean> granted = new CompletableFuture<>();
 
     /** Completes when this node stops relying on the ticket. */
@@ -61,7 +64,10 @@ abstract class Claim {
         this.validUntilNanos = validUntil(renewedNanos);
     }
 
-    /** Sends the release, and repeats the release for as long as the shard may still have the ticket. */
+    /**
+     * Sends the command that releases the lock request, and repeats the command until the shard certainly no longer has
+     * the request.
+     */
     abstract void sendRelease();
 
     /**
@@ -72,7 +78,10 @@ abstract class Claim {
         return sentNanos + leaseNanos - leaseNanos / 10;
     }
 
-    /** Handles the answer to the request, and returns whether the ticket is in use from now on. */
+    /**
+     * Handles the shard's answer to the lock request. Returns whether the request (the ticket) is active from now on,
+     * either waiting or granted.
+     */
     final boolean onAnswer(long answer) {
         answered.complete(answer);
         if (answer < Ticket.WAITING) {
@@ -116,7 +125,10 @@ abstract class Claim {
         }
     }
 
-    /** Releases a grant whose lease has run out, and returns whether the claim has ended. */
+    /**
+     * Releases the lock if the lock was granted but its lease has run out. Returns whether this claim has ended, now or
+     * earlier.
+     */
     final boolean releaseIfExpired() {
         if (token != 0 && leftNanos() <= 0 && !ended) {
             LOG.warn("node {} has lost {} because the lease could not be renewed in time", ticket.owner(), description);
@@ -164,7 +176,10 @@ abstract class Claim {
         released.complete(true);
     }
 
-    /** Stops relying on the ticket, and returns false if the claim had already ended. */
+    /**
+     * Marks this claim as ended, so that the node no longer relies on the lock request. Returns false if the claim had
+     * already ended.
+     */
     final boolean end() {
         ended = true;
         boolean first = over.complete(true);

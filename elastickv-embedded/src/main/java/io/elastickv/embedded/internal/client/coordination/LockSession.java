@@ -43,7 +43,9 @@ final class LockSession {
     private final SessionPolls polls;
     private final RequestWindow releases;
 
-    /** The claims by ticket ID. A claim stays here until the shard has confirmed its release. */
+    /**
+     * The session's lock requests by ticket ID. A request stays in this map until the shard has confirmed the release.
+     */
     private final Map<Long, SessionClaim> claims = new LinkedHashMap<>();
 
     private long lastTicket;

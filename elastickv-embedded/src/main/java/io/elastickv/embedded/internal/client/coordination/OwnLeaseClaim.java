@@ -11,8 +11,8 @@ import io.elastickv.embedded.internal.common.Futures;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock request in the form that cluster version 2 uses. Each such request has a separate lease that it must renew,
- * and polls the shard to find out whether it has been granted.
+ * A lock request in the form that cluster version 2 uses. Each such request has a separate lease. This class renews the
+ * lease, and polls the shard until the request is granted.
  */
 final class OwnLeaseClaim extends Claim {
     private final Wanted wanted;

@@ -56,7 +56,7 @@ final class SessionPolls {
         ticketsBySlot.computeIfPresent(slot, (same, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Starts polls for the slots in a range that have tickets but no poll. */
+    /** Starts long polls for those slots in a range in which the session has lock requests but no running poll. */
     private void cover(int firstSlot, int lastSlot) {
         Integer slot = ticketsBySlot.ceilingKey(firstSlot);
         while (slot != null && slot <= lastSlot && !store.hasEnded()) {

@@ -84,12 +84,16 @@ final class Tickets {
         sessionsRequired = true;
     }
 
-    /** Returns a future that completes when this node knows which kind of ticket to use for a request. */
+    /**
+     * Returns a future that completes when this node knows the cluster version well enough to choose the format of the
+     * lock request.
+     */
     CompletableFuture<?> ready(Wanted wanted) {
         if (wanted.value().length() > 0) {
             return ThirdVersion.await(store);
         }
-        // A node that has just started does not know the cluster version yet. The read waits for that version.
+        // A node that has just started does not know the cluster version yet. Send a read, because a read completes
+        // only once the node knows the version.
         return store.isActive(ClusterVersion.SECOND)
                 ? CompletableFuture.completedFuture(true)
                 : store.read(

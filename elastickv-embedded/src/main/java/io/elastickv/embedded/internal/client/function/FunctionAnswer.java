@@ -34,7 +34,10 @@ record FunctionAnswer(Outcome outcome, Bytes body, boolean recorded, boolean con
         OVERLOADED,
         UNAVAILABLE,
         UNKNOWN,
-        /** Only a transaction function has this outcome. The body holds the fence's token and name. */
+        /**
+         * A lock that the function requires (a fence) is no longer held. Only a transaction function has this outcome.
+         * The answer's body holds the fencing token and the lock's name.
+         */
         FENCE_LOST
     }
 

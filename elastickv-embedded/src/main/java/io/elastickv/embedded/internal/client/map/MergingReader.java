@@ -49,7 +49,7 @@ final class MergingReader implements RangeSource.Reader {
     private static final class Run {
         private SlotRange slots;
 
-        /** The keys that have not been requested yet, or null if the run has no more pages. */
+        /** The part of the key range that has not been requested yet, or null if there are no more pages to request. */
         private @Nullable KeyInterval rest;
 
         private final Deque<RangePage.Item> buffer = new ArrayDeque<>();

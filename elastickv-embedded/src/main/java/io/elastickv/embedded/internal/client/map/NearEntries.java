@@ -87,7 +87,7 @@ final class NearEntries<V> {
         }
 
         /**
-         * Caches the value, unless the key has been invalidated since the load began.
+         * Caches the loaded value. If the key has been invalidated since the load began, this method does nothing.
          *
          * @param expiresInNanos the time from now until the entry expires in the cluster
          */
@@ -166,7 +166,10 @@ final class NearEntries<V> {
         return TimeUnit.NANOSECONDS.convert(duration);
     }
 
-    /** Returns the fresh value whose alias equals the key, or null if there is none. */
+    /**
+     * Looks up a value by the application's key object, without encoding the key. Returns null if the cache has no
+     * fresh value for the key.
+     */
     @SuppressWarnings({"NullableOptional", "ReferenceEquality"}) // An empty optional is a cached absence.
     @Nullable
     Optional<V> findByAlias(Object key) {
@@ -203,7 +206,8 @@ final class NearEntries<V> {
     }
 
     void invalidate(Bytes storeKey) {
-        // Unlike computeIfPresent, compute also removes an idle entry, which a concurrent read could otherwise revive.
+        // Use compute instead of computeIfPresent, because compute also removes an entry that has expired through
+        // idleness. A concurrent read could otherwise revive that entry.
         cache.asMap().compute(storeKey, (key, entry) -> {
             if (entry != null && entry.hasValue()) {
                 invalidations.increment();

@@ -50,7 +50,10 @@ final class SizeKeeper {
         LOW(2_000_000_000L),
         /** The map may be full. */
         NORMAL(100_000_000L),
-        /** Writers will soon have to wait, unless a count shows that the map is smaller than estimated. */
+        /**
+         * The count is urgent. Writers will soon have to wait, unless counting the entries shows that the map is
+         * smaller than estimated.
+         */
         HIGH(0);
 
         final long pauseNanos;

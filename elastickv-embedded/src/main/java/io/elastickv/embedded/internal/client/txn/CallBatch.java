@@ -197,13 +197,16 @@ final class CallBatch {
                 && declaredKeys.containsAll(call.keys);
     }
 
-    /** Returns whether a call stays in the queue for a later batch, while the calls behind it may join this batch. */
+    /**
+     * Returns whether this batch must leave a call in the queue for a later batch. The calls behind the skipped call
+     * may still join this batch.
+     */
     private boolean mustSkip(QueuedCall<?> call) {
         return call.hasLearnedKeys()
                 && (!expected.contains(call) || call.keys.stream().anyMatch(attempt.draft.writtenKeys()::contains));
     }
 
-    /** Runs a body, and returns false if the batch was abandoned meanwhile. */
+    /** Runs the application's code for a call. Returns false if the batch was abandoned while the code was running. */
     private boolean run(QueuedCall<?> call) {
         if (running.get() == call) {
             long startNanos = store.nanoTime();

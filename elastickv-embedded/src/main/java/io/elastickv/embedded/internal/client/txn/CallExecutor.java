@@ -66,7 +66,7 @@ public final class CallExecutor {
         this.coordinators = coordinators;
     }
 
-    /** Returns the number of calls whose bodies have run to their end with valid reads. */
+    /** Returns the number of calls whose code has run to its end without a conflict. */
     public long completedCalls() {
         return completedCalls.sum();
     }
@@ -293,7 +293,10 @@ public final class CallExecutor {
         }
     }
 
-    /** Returns the calls for the next batch, and moves the calls that have too little time left to {@code late}. */
+    /**
+     * Returns the calls for the next batch. Calls that are too close to their deadline are moved to {@code late}
+     * instead.
+     */
     private List<QueuedCall<?>> firstCalls(CallQueue queue, int maxCalls, List<QueuedCall<?>> late) {
         List<QueuedCall<?>> first = new ArrayList<>();
         Set<Bytes> keys = new HashSet<>();

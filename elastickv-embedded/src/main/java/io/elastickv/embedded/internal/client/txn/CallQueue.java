@@ -25,7 +25,10 @@ final class CallQueue {
 
     long lastBatchNanos;
 
-    /** The number of calls that must still be committed one at a time because their shared commit was rejected. */
+    /**
+     * The number of calls that must still be committed one at a time. These calls were in a batch whose common commit
+     * was rejected.
+     */
     int singleCalls;
 
     private @Nullable Gathering gathering;

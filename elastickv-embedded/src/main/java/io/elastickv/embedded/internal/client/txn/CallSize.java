@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Counts the keys and bytes that one run of a body uses, and enforces the limits of a transaction. */
+/** Counts the keys and bytes that one run of a transaction's code uses, and enforces the limits of a transaction. */
 final class CallSize {
 
     private static final int NO_SLOT = -1;
@@ -29,8 +29,8 @@ final class CallSize {
     private int slot = NO_SLOT;
 
     /**
-     * @param declaredKeys the keys that the caller has declared. If these keys and all keys that the transaction uses
-     * are in one slot, the limits of a batch apply instead of those of a transaction.
+     * @param declaredKeys the keys that the caller has declared, if any. If the caller has declared keys, and all
+     *     declared and used keys are in one slot, the larger limits of a batch apply.
      */
     CallSize(List<Bytes> declaredKeys) {
         this.declaredKeys = declaredKeys;
@@ -45,7 +45,7 @@ final class CallSize {
         }
     }
 
-    /** Returns the number of entries that the body may still get from ranges. */
+    /** Returns the number of entries that the transaction may still read from key ranges before reaching the limit. */
     int rangeEntriesLeft() {
         return Transaction.MAX_RANGE_ENTRIES - rangeEntries;
     }

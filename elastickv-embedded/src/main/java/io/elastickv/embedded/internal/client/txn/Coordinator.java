@@ -38,7 +38,10 @@ public final class Coordinator {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Returns an ID for locks that must not block this attempt's commit. The ID must not be used in a commit. */
+    /**
+     * Returns the transaction ID under which this attempt takes locks before its commit. Locks with this ID do not
+     * block the attempt's own commit. The ID must not be used for the commit itself.
+     */
     TransactionId lockOwner() {
         return new TransactionId(beganMillis, firstPart, 0, 0);
     }

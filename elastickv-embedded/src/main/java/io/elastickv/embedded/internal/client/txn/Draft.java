@@ -66,7 +66,9 @@ final class Draft {
 
     final ReadSet reads = new ReadSet();
 
-    /** The keys whose stored state a call has used. A key that was only fetched in advance is not among them. */
+    /**
+     * The keys whose stored state a call has actually read. Keys that were only fetched in advance are not included.
+     */
     final Set<Bytes> readKeys = new LinkedHashSet<>();
 
     final Set<Fence> fences = new LinkedHashSet<>();

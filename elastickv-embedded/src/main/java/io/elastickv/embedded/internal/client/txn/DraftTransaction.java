@@ -32,8 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Transaction} that one run of a body receives. The writes stay in this object until the body has returned,
- * so a body that throws an exception changes nothing.
+ * The {@link Transaction} that is passed to one run of the application's code. The writes stay in this object until the
+ * code has returned, so code that throws an exception changes nothing.
  */
 final class DraftTransaction implements Transaction {
 
@@ -41,7 +41,10 @@ final class DraftTransaction implements Transaction {
     private final Draft draft;
     private final long deadlineNanos;
 
-    /** Whether the body must not see the uncommitted writes of earlier calls on the same draft. */
+    /**
+     * Whether this transaction must not see the uncommitted writes of the earlier calls that will be committed together
+     * with it.
+     */
     private final boolean onlyCommittedData;
 
     private final CallSize size;

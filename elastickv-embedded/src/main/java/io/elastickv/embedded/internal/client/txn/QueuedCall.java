@@ -23,11 +23,11 @@ final class QueuedCall<T extends @Nullable Object> {
 
     /** The ways in which a call is run. */
     enum Kind {
-        /** A transaction that does not know its keys in advance, and therefore runs alone. */
+        /** A transaction that does not declare its keys in advance, and is therefore not batched with other calls. */
         ALONE,
         /** A consistent read of the given keys, which runs alone. */
         SNAPSHOT,
-        /** A call that shares commits with the other calls that have declared one of its keys. */
+        /** A call that is committed together with other calls that have declared one of the same keys. */
         SHARED,
         /** Like {@link #SHARED}, on a node that probably leads the keys' shard and so has their latest values. */
         SHARED_AT_LEADER;
@@ -51,7 +51,10 @@ final class QueuedCall<T extends @Nullable Object> {
     /** The keys that the caller has declared, which determine the limits of the call. */
     private final List<Bytes> keysOfCaller;
 
-    /** The kind and the keys change if a contended transaction joins a shared queue. */
+    /**
+     * The kind of this call. The kind and the keys change if a transaction has conflicts and then joins the queue of
+     * the keys that it used.
+     */
     volatile Kind kind;
 
     volatile List<Bytes> keys;
@@ -116,7 +119,10 @@ final class QueuedCall<T extends @Nullable Object> {
         return deadlineNanos - nowNanos > Math.min(timeoutNanos / 2, timeoutNanos / 10 + 2 * batchNanos);
     }
 
-    /** Runs the body on the attempt's draft, and keeps the outcome until {@link #confirm}. */
+    /**
+     * Runs the application's code in the given attempt. The outcome is kept, and is passed to the caller only by
+     * {@link #confirm}.
+     */
     void run(Attempt attempt) {
         DraftTransaction transaction =
                 new DraftTransaction(attempt, new CallSize(keysOfCaller), deadlineNanos, hasLearnedKeys());

@@ -70,7 +70,10 @@ final class ReadSet {
      */
     private boolean confirming;
 
-    /** The source of further reads after {@link #readUnconfirmed}, until a read needs the regular queries. */
+    /**
+     * Reads further keys directly from the local replica. Set by {@link #readUnconfirmed}, and cleared as soon as a
+     * read needs the regular queries.
+     */
     private @Nullable LocalSlot local;
 
     static boolean areInOneSlot(Collection<Bytes> keys) {
@@ -325,7 +328,10 @@ final class ReadSet {
         }
     }
 
-    /** One read, which sends rounds of parallel queries until the snapshot is complete and confirmed. */
+    /**
+     * One read of keys or of a range. The read repeatedly sends queries to the shards in parallel, until all data has
+     * arrived and is confirmed to be a consistent snapshot.
+     */
     private final class Fetch {
         final Set<Bytes> missingKeys = new LinkedHashSet<>();
 
@@ -398,7 +404,7 @@ final class ReadSet {
             return unconfirmed;
         }
 
-        /** Processes the answers of a round, and returns false after a conflict. */
+        /** Processes the answers to one set of parallel queries. Returns false if the answers show a conflict. */
         private boolean accept(List<ShardReads.Request> requests, List<TransactionAnswer> answers) {
             shardsByFirstSlot.values().forEach(ShardReads::beginRound);
             // The shards that have returned data which may be newer than the snapshot. That data is known to be valid

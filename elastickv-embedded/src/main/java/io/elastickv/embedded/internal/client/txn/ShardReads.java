@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardReads {
 
-    /** Up to this number of reads, checking all of them is cheaper than asking for a list of changes. */
+    /** With at most this many reads, checking every read is cheaper than asking the shard for a list of its changes. */
     private static final int FEW_READS = 8;
 
     /**
@@ -194,8 +194,8 @@ final class ShardReads {
     /**
      * Updates the validity of the earlier reads from an answer.
      *
-     * @return {@code CHANGED} for a conflict, and {@code EQUAL} if a read is known to be valid only at the time of the
-     *     answer
+     * @return {@code CHANGED} if there is a conflict. {@code EQUAL} if a read is valid now, but its data may have been
+     *     different before the answer.
      */
     Verdict update(Request request, Found answer) {
         List<Integer> changes = answer.changes();

@@ -44,7 +44,8 @@ public final class Transactions implements Store.AcrossSlots {
      * Creates the transactions of a node.
      *
      * @param threads runs each task on a thread of its own; used for asynchronous transactions, whose bodies block
-     * @param functionThreads runs the asynchronous bodies with declared keys, which usually do not block
+     * @param functionThreads runs the asynchronous transactions that declare their keys in advance. Such transactions
+     *     usually do not block.
      */
     public Transactions(Store store, Coordinators coordinators, Executor threads, Executor functionThreads) {
         this.coordinators = coordinators;

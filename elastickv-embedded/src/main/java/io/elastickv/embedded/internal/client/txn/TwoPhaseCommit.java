@@ -96,7 +96,7 @@ public final class TwoPhaseCommit {
      */
     CompletableFuture<CommandResult> run() {
         List<List<Part>> groups = group(parts);
-        // A commit of version 2 always stores a commit record, which has to be deleted afterwards.
+        // In cluster version 2, every commit stores a commit record, which has to be deleted afterwards.
         if (groups.size() > 1 || !perShard) {
             return inTwoPhases(groups);
         }
@@ -135,7 +135,10 @@ public final class TwoPhaseCommit {
                         .whenComplete((result, failure) -> release.run()));
     }
 
-    /** Prepares all groups except the first, and then commits with the first group. */
+    /**
+     * Prepares all groups of slots except the first group. Then sends the commit command, which contains the first
+     * group.
+     */
     private CompletableFuture<CommandResult> prepareAndDecide(List<List<Part>> groups) {
         return prepare(groups.subList(1, groups.size()))
                 .thenCompose(refusal ->

@@ -12,7 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class WatchLag {
 
-    /** Stands for all ranges while the subscriber receives the current state after a reset. */
+    /**
+     * A special value that stands for all slot ranges. Used while the subscriber receives all current entries after a
+     * reset.
+     */
     static final int ALL_RANGES = -1;
 
     /** The lag in one range of slots. */
