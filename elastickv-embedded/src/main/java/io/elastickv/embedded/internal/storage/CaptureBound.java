@@ -1,9 +1,12 @@
 package io.elastickv.embedded.internal.storage;
 
 /**
- * The memory that a snapshot may use for the old versions of entries that change while the snapshot is open. A snapshot
- * that needs more memory fails, and the limit doubles for the next snapshot, up to a maximum. Without the doubling,
- * every checkpoint of a busy shard could fail, and the shard's log would grow forever. Thread-safe.
+ * The memory limit of a store snapshot. While a snapshot is open, the snapshot keeps the old version of entries that
+ * change. If the old versions exceed the limit, the snapshot fails. This class is thread-safe.
+ *
+ * <p>After a snapshot has exceeded the limit, the limit doubles for the next snapshot, up to a maximum. Checkpoints are
+ * written from snapshots, so with a fixed limit every checkpoint of a busy shard could fail. The shard's log would then
+ * grow forever, because only a checkpoint allows the log to be truncated.
  */
 public final class CaptureBound {
 

@@ -11,12 +11,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the entries of one shard replica, ordered by slot and then by key. This interface is the seam between the
- * replicated state machine and a storage engine (ADR 0038).
+ * Stores the entries of one shard replica, ordered by slot and then by key. The replicated state machine accesses its
+ * storage engine through this interface (ADR 0038).
  *
- * <p>One thread, the apply thread, modifies the store. Any number of threads may read concurrently. The apply thread
- * encloses its changes to a slot in {@link #beginWrite} and {@link #endWrite}, and readers see either all or none of
- * the enclosed changes.
+ * <p>Only the apply thread, which applies the committed log entries, modifies the store. Any number of threads may read
+ * concurrently. The apply thread makes its changes to a slot in a batch, between {@link #beginWrite} and
+ * {@link #endWrite}. Readers see either all changes of a batch or none.
  *
  * <p>The store keeps an expired entry until a command removes it. Unless a method says otherwise, the method treats an
  * expired entry like any other entry.
@@ -62,8 +62,8 @@ public interface ShardStore extends AutoCloseable {
     long remove(int slot, byte[] key);
 
     /**
-     * Removes all keys of a slot that lie in an interval, inside a batch. The keys disappear at once, but the call does
-     * not visit each entry. {@link #maintain} frees their memory later.
+     * Removes all keys of a slot that lie in an interval. Must be called inside a batch. The call does not visit each
+     * entry: the keys disappear at once, and {@link #maintain} frees their memory later.
      */
     void removeRange(int slot, KeyInterval interval);
 
@@ -114,9 +114,11 @@ public interface ShardStore extends AutoCloseable {
     // ---- Reads. Any thread may call these methods. ----
 
     /**
-     * Runs a read of one slot against the slot's state between two batches. Writes to the slot may have to wait for the
-     * read, so {@code read} must do a bounded amount of work and must not access another slot. Inside a batch, the
-     * apply thread sees its own changes.
+     * Runs the function {@code read} on a consistent view of one slot. Other threads never see a half-finished write
+     * batch, but the apply thread sees the changes of its own open batch.
+     *
+     * <p>Writes to the slot may have to wait until {@code read} returns. The function must therefore do a bounded
+     * amount of work, and must not access another slot.
      */
     <T extends @Nullable Object> T read(int slot, Function<SlotReader, T> read);
 
@@ -125,7 +127,10 @@ public interface ShardStore extends AutoCloseable {
         return this.<@Nullable StoredValue>read(slot, reader -> reader.get(key));
     }
 
-    /** Returns the entry of a key, together with the log time at which the store was in that state. */
+    /**
+     * Returns the entry of a key, together with the store's log time as of this read. The log time is the largest
+     * timestamp of all applied commands.
+     */
     default Timed<StoredValue> getTimed(int slot, byte[] key) {
         return read(slot, reader -> new Timed<StoredValue>(reader.get(key), reader.logTimeMillis()));
     }
@@ -136,8 +141,9 @@ public interface ShardStore extends AutoCloseable {
     }
 
     /**
-     * Returns whether a read of a key can be answered from memory. If not, the read is moved from the event loop to a
-     * thread that may wait for a disk. A store that keeps all entries in memory need not override this method.
+     * Returns whether a read of a key can be answered from memory. If the result is false, the read is moved from the
+     * event loop to a thread that may wait for the disk. A store that keeps all entries in memory need not override
+     * this method.
      */
     default boolean isInMemory(byte[] key) {
         return true;
@@ -147,13 +153,19 @@ public interface ShardStore extends AutoCloseable {
     long logTimeMillis();
 
     /**
-     * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. The result is beyond
-     * the store's last slot if there is none. Slots that hold only other keys are skipped if the prefix starts with the
-     * prefix of a map or of a kind of system key (see {@link ReservedKeys#groupLength}).
+     * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. If there is no such
+     * slot, the result is greater than the store's last slot.
+     *
+     * <p>The store records which slots hold the keys of each key group. A key group is one map or one kind of system
+     * key (see {@link ReservedKeys#groupLength}). If {@code prefix} starts with a group's prefix, the search skips the
+     * slots that hold no key of that group.
      */
     int nextSlot(int slot, byte[] prefix);
 
-    /** Returns the key prefixes of the first {@code limit} maps that have entries and sort after {@code after}. */
+    /**
+     * Returns the key prefixes of up to {@code limit} non-empty maps. The result consists of the first such prefixes
+     * that sort after {@code after}.
+     */
     List<byte[]> mapPrefixes(byte[] after, int limit);
 
     /** Returns up to {@code limit} keys with a prefix from a range of slots, ordered by slot and then by key. */
@@ -170,8 +182,8 @@ public interface ShardStore extends AutoCloseable {
     }
 
     /**
-     * Throws if a slot up to {@code last} has been handed to another store. A thread other than the apply thread must
-     * call this method after it has used {@link #nextSlot} to skip slots.
+     * Throws an exception if any slot up to {@code last} has been handed to another store. After skipping slots with
+     * {@link #nextSlot}, every thread except the apply thread must call this method.
      */
     void checkKept(int last);
 
@@ -197,15 +209,16 @@ public interface ShardStore extends AutoCloseable {
 
     /**
      * Returns the number of entries of one map in a range of slots, excluding entries that have expired by
-     * {@code nowMillis}. The result comes from counters. Only expired keys that are not removed yet are visited.
+     * {@code nowMillis}. The method reads counters instead of visiting every entry. It visits only the expired keys
+     * that are still stored, in order to subtract them.
      *
      * @param mapPrefix the result of {@link ReservedKeys#mapPrefix}
      */
     long countMap(byte[] mapPrefix, int first, int last, long nowMillis);
 
     /**
-     * Returns the total length of the keys and values in a range of slots. Entries that {@link #removeRange} has
-     * removed are included until {@link #maintain} has freed them.
+     * Returns the total length of the keys and values in a range of slots. An entry removed by {@link #removeRange}
+     * still counts until {@link #maintain} has freed the entry.
      */
     long dataBytes(int first, int last);
 

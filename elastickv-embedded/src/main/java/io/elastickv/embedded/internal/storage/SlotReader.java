@@ -16,8 +16,8 @@ public interface SlotReader {
     long logTimeMillis();
 
     /**
-     * Returns the number of changes that this object has undergone, which is 0 only for an empty slot. Two reads see
-     * the same entries if they get the same object and the same number.
+     * Returns how many times the slot behind this reader has changed. Only an empty slot can return 0. If two reads get
+     * the same {@code SlotReader} object and the same count, both reads see the same entries.
      */
     long changeCount();
 

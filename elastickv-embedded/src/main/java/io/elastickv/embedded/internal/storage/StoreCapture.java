@@ -31,7 +31,10 @@ public interface StoreCapture extends AutoCloseable {
      */
     void checkAlive() throws CaptureFailedException;
 
-    /** Returns the memory in bytes that holds the old versions of entries that changed after the snapshot. */
+    /**
+     * Returns the number of bytes that this snapshot uses to keep the old versions of entries that changed after the
+     * snapshot was opened.
+     */
     long heldBytes();
 
     /** Releases the snapshot. Idempotent. */

@@ -14,7 +14,10 @@ public interface StoreLoader extends AutoCloseable {
     /** Returns the store, which the caller then owns. All files must have been loaded. */
     ShardStore finish(CheckpointManifest manifest);
 
-    /** Frees the loaded entries unless {@link #finish} was called. Must not run while a file is loading. Idempotent. */
+    /**
+     * Frees the loaded entries. Does nothing if {@link #finish} has been called. This method is idempotent, and must
+     * not run while a file is loading.
+     */
     @Override
     void close();
 

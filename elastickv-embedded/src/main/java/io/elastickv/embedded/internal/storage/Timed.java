@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a read, together with the log time at which the shard was in that state. The log time is the largest
- * timestamp of all applied commands.
+ * The result of a read, together with the shard's log time as of that read. The log time is the largest timestamp of
+ * all applied commands.
  *
- * @param value the result, even if it has expired, or null if there is none
+ * @param value the result, which may have expired; null if the read found nothing
  */
 public record Timed<T>(@Nullable T value, long logTimeMillis) {
 

@@ -1,7 +1,7 @@
 /**
- * The storage seam: the interfaces through which a shard's state machine reads and writes its entries. The subpackage
- * {@code memory} implements them on top of the hash tables in {@code engine}, and {@code checkpoint} writes a store's
- * contents to disk.
+ * The interfaces through which a shard's state machine reads and writes entries. The subpackage {@code memory}
+ * implements these interfaces on top of the hash tables in the subpackage {@code engine}. The subpackage
+ * {@code checkpoint} writes a store's contents to disk.
  */
 @NullMarked
 package io.elastickv.embedded.internal.storage;

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory that stores the checkpoints of one replica. A checkpoint consists of a manifest and data files. Each
- * data file gets a new number and is never modified once it is complete. A checkpoint exists as soon as its manifest
- * has been renamed to its final name.
+ * The directory that stores the checkpoints of one replica. A checkpoint consists of data files and a manifest that
+ * lists those files. Each data file gets a new number, and a complete data file is never modified. A checkpoint exists
+ * as soon as the manifest file has been renamed to its final name.
  *
  * <p>This class is thread-safe. Except for the getters, its methods may block on file I/O.
  */
@@ -55,9 +55,11 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Opens a checkpoint directory, and creates the directory if it is missing. Deletes the data files that an
-     * unfinished write or transfer left behind, unless a checkpoint is damaged. Reads only the manifests and the
-     * lengths of the data files. A damaged manifest does not cause an exception, but is reported by {@link #damaged}.
+     * Opens a checkpoint directory, and creates the directory if it is missing. Reads only the manifests and the
+     * lengths of the data files. A damaged manifest causes no exception; {@link #damaged} reports the damage instead.
+     *
+     * <p>If no checkpoint is damaged, opening the directory also deletes the data files that an unfinished write or
+     * transfer left behind.
      *
      * @throws IOException if the files cannot be listed or read, or if a newer release wrote one of the manifests
      */
@@ -92,9 +94,11 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Writes a checkpoint, which can take seconds. If a bucket has not changed since the previous checkpoint, the new
-     * checkpoint reuses the bucket's file. This method does not close the source. Only one write may be in progress at
-     * a time.
+     * Writes a checkpoint, which can take seconds. Only one write may be in progress at a time. This method does not
+     * close the source.
+     *
+     * <p>A checkpoint has one data file for each bucket (a group of consecutive slots). If a bucket has not changed
+     * since the previous checkpoint, the new checkpoint reuses the bucket's existing file.
      *
      * @param term the term of the log entry at the source's index
      * @param configuration the group's encoded configuration at the source's index
@@ -109,7 +113,8 @@ public final class CheckpointDirectory {
     /**
      * Writes a checkpoint like {@link #write(CheckpointSource, long, byte[])}, and runs a callback between the steps.
      *
-     * @param betweenSteps the callback; each step between two calls does a bounded amount of work
+     * @param betweenSteps the callback that runs between two steps of the write; each step does a bounded amount of
+     *     work
      */
     public CheckpointManifest write(CheckpointSource source, long term, byte[] configuration, Runnable betweenSteps)
             throws IOException {
@@ -179,8 +184,8 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Records that the replica continues from the state of a checkpoint, which lets the next checkpoint reuse the files
-     * of unchanged buckets. Does not block.
+     * Records that the replica has loaded its state from the given checkpoint. The next checkpoint may then reuse that
+     * checkpoint's files for the buckets that have not changed. Does not block.
      */
     public void markInstalled(CheckpointManifest manifest) {
         inventory.trust(manifest);
@@ -208,7 +213,7 @@ public final class CheckpointDirectory {
 
     /**
      * Reads raw bytes of a data file in order to send them to another replica. The bytes are not verified. The caller
-     * must {@linkplain #hold hold} the checkpoint.
+     * must first protect the checkpoint from deletion with {@link #hold}.
      *
      * @return the number of bytes added to {@code into}, or -1 at the end of the file
      */
@@ -262,8 +267,8 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Starts to receive a snapshot from another replica. If a transfer of the same snapshot is in progress, this method
-     * returns that transfer. A transfer of a different snapshot is aborted.
+     * Starts to receive a snapshot from another replica. If the same snapshot is already being received, this method
+     * returns the existing transfer. If a different snapshot is being received, this method aborts that other transfer.
      *
      * @param manifestBytes the result of {@link CheckpointManifest#encode} on the sending replica
      * @throws MalformedCheckpointException if the bytes are not a valid manifest
@@ -303,8 +308,8 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Deletes all but the newest {@code count} checkpoints. Data files that are {@linkplain #hold held} remain until a
-     * later call.
+     * Deletes all but the newest {@code count} checkpoints. Data files that {@link #hold} protects from deletion remain
+     * until a later call.
      */
     public void retain(int count) throws IOException {
         if (count < 1) {
@@ -315,23 +320,24 @@ public final class CheckpointDirectory {
 
     /**
      * Deletes the checkpoints that are older than the checkpoint at {@code index}. Does nothing if there is no
-     * checkpoint at that index. Files that are held remain until a later call of {@link #retain}.
+     * checkpoint at that index. Files that {@link #hold} protects from deletion remain until a later call of
+     * {@link #retain}.
      */
     public void deleteBefore(long index) throws IOException {
         inventory.deleteBefore(index);
     }
 
     /**
-     * Makes the next checkpoint write all its files instead of reusing existing files. A single damaged file then
-     * cannot affect both that checkpoint and an earlier checkpoint.
+     * Makes the next checkpoint write all its files instead of reusing existing files. The next checkpoint then shares
+     * no file with earlier checkpoints, so one damaged file cannot make both unusable.
      */
     public void shareNoFiles() {
         inventory.shareNoFiles();
     }
 
     /**
-     * Deletes the directory and all its files, including files that are held. No other operation on this object may be
-     * in progress or be started afterwards.
+     * Deletes the directory and all its files, even the files that {@link #hold} protects. The caller must ensure that
+     * no other operation on this object is in progress or starts afterwards.
      */
     public void delete() throws IOException {
         inventory.delete();

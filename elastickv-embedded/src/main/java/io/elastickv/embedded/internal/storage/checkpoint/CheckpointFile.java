@@ -7,16 +7,17 @@ package io.elastickv.embedded.internal.storage.checkpoint;
  * @param number the number from which the file's name is derived; each replica numbers its files independently
  * @param length the length of the file in bytes
  * @param crc32c the CRC-32C checksum of the whole file
- * @param slots for a bucket file, the range that contains the slots of all its entries; for a sessions file, the range
- *     from the shard's first slot to its last slot
- * @param lastChange for a bucket file, the index of the last log entry that changed the bucket; for a sessions file,
- *     the checkpoint's index. A replica's bucket has not changed if its {@code slots} and {@code lastChange} are the
- *     same as before. Different replicas can store the history of a watch in different entries (ADR 0046).
+ * @param slots the slot range of the file. For a bucket file, the range contains the slots of all entries in the file.
+ *     For a sessions file, the range runs from the shard's first slot to the shard's last slot.
+ * @param lastChange a log index. For a sessions file, this is the checkpoint's index. For a bucket file, this is the
+ *     index of the last log entry that changed the bucket. On one replica, equal {@code slots} and {@code lastChange}
+ *     mean that the bucket is unchanged. This does not hold across replicas, because replicas can divide a watch's
+ *     history into stored entries differently (ADR 0046).
  * @param keys the number of keys in a bucket file, or 0 for a sessions file
  * @param keyBytes the approximate total length of the keys, which is used to size the off-heap maps when the file is
  *     loaded
- * @param valueBytes the approximate total length of the values, which has the same purpose; each value counts as at
- *     most 16 KiB
+ * @param valueBytes the approximate total length of the values, which is used to size the off-heap maps when the file
+ *     is loaded; each value counts as at most 16 KiB
  */
 public record CheckpointFile(
         Kind kind,

@@ -29,8 +29,8 @@ public final class CheckpointFormat {
     static final int FILE_HEADER_BYTES = 48;
     static final int BLOCK_HEADER_BYTES = 8;
     /**
-     * The maximum size of a block's contents. A block is large enough that the cost of its header and its system calls
-     * is negligible, and small enough to stay in a CPU cache.
+     * The maximum size of the contents of one block in a data file. At this size, the block header and the system calls
+     * cost very little per byte, and a block still fits in a CPU cache.
      */
     static final int MAX_BLOCK_BYTES = 64 * 1024;
 

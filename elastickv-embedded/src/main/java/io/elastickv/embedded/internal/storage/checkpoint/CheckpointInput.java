@@ -113,8 +113,8 @@ public final class CheckpointInput {
     }
 
     /**
-     * Reads a length, and reports the file as damaged if the length exceeds {@code max} or the remaining size of the
-     * file. The caller can therefore safely allocate an array of the returned length.
+     * Reads a length for which the caller can safely allocate an array. Reports the file as damaged if the length
+     * exceeds {@code max} or the remaining size of the file.
      */
     public int getLength(int max) throws IOException {
         long left = end - at + expected.length() - position;

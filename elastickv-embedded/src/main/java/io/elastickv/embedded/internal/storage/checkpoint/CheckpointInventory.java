@@ -47,17 +47,19 @@ final class CheckpointInventory {
     /** The names of the data files that are being written or received. */
     private final Set<String> unfinished = new HashSet<>();
     /**
-     * The numbers of the files that this process has written from the replica's state, or from which it has installed
-     * that state. A new checkpoint may reuse only these files. An intact file of another origin may divide the history
-     * of a watch into different blocks (ADR 0046), and would then not fit the other files of the new checkpoint.
+     * The numbers of the data files that a new checkpoint may reuse. A file qualifies if this process wrote the file
+     * from the replica's state, or loaded the replica's state from the file.
+     *
+     * <p>Other data files must not be reused, even if they are intact. They may divide a watch's history into different
+     * blocks (ADR 0046), which would not match the rest of the new checkpoint.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 
     private record HoldCount(CheckpointManifest manifest, int count) {}
 
     /**
-     * The checkpoints whose files must not be deleted. The key is the number of the checkpoint's sessions file, which
-     * is unique to each checkpoint.
+     * The checkpoints whose files must not be deleted. Each checkpoint has its own sessions file, so the number of that
+     * file serves as the map key.
      */
     private final Map<Long, HoldCount> holds = new HashMap<>();
 
@@ -92,8 +94,8 @@ final class CheckpointInventory {
         for (CheckpointManifest manifest : all) {
             checkFiles(manifest);
         }
-        // A file that a damaged manifest refers to may be the last copy of its data, so keep all files for an operator
-        // to inspect.
+        // If a manifest is damaged, keep all files for an operator to inspect. One of the manifest's data files may be
+        // the last copy of some data.
         if (damagedManifests.isEmpty()) {
             removed |= deleteUnneeded();
         }
@@ -103,8 +105,8 @@ final class CheckpointInventory {
     }
 
     /**
-     * Creates the directory if it is missing. Also syncs the parent directories, because a crash that loses the
-     * directory's entry in its parent loses even the synced files inside the directory.
+     * Creates the checkpoint directory if it is missing, and syncs the parent directories. Without that sync, a crash
+     * could lose the whole checkpoint directory, including files that were synced.
      */
     synchronized void ensureDirectory() throws IOException {
         if (files.exists(directory)) {
@@ -293,7 +295,8 @@ final class CheckpointInventory {
             deleteQuietly(temporary);
             throw e;
         }
-        // The renamed manifest may survive a crash, so its data files must be kept even if the next sync fails.
+        // The manifest has been renamed and may now survive a crash. Keep the manifest's data files even if the next
+        // sync fails.
         damagedManifests.remove(manifest.index());
         for (CheckpointFile file : manifest.files()) {
             unfinished.remove(file.name());
@@ -302,8 +305,8 @@ final class CheckpointInventory {
         try {
             files.forceDirectory(directory);
         } catch (IOException e) {
-            // The checkpoint may not be durable, so older checkpoints and log entries must not be deleted because of
-            // it.
+            // This checkpoint may not be durable, so it must not cause the deletion of older checkpoints or log
+            // entries.
             manifests.remove(manifest.index());
             damagedManifests.add(manifest.index());
             throw e;
@@ -312,8 +315,8 @@ final class CheckpointInventory {
     }
 
     /**
-     * Tries to delete a file, and returns false if the deletion failed. In that case, {@link #retain} tries again for a
-     * data file, and the next start tries again for both data files and temporary files.
+     * Tries to delete a file, and returns false if the deletion failed. {@link #retain} later retries the deletion of
+     * data files. The node's next start retries the deletion of both data files and temporary files.
      */
     private boolean deleteQuietly(Path file) {
         try {
@@ -369,8 +372,9 @@ final class CheckpointInventory {
     }
 
     /**
-     * Deletes all but the newest {@code count} checkpoints. The deletion of the manifests is synced before any data
-     * file is deleted, because a manifest without its files would look damaged after a crash.
+     * Deletes all but the newest {@code count} checkpoints. The method first deletes the manifests and syncs that
+     * deletion, and only then deletes the data files. In the opposite order, a crash could leave a manifest without its
+     * files, which would look like damage.
      */
     synchronized void retain(int count) throws IOException {
         List<Long> obsolete = new ArrayList<>();

@@ -7,8 +7,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a checkpoint and the list of its data files. A checkpoint exists once its manifest is durable. A
- * manifest is immutable, so callers must not modify the {@code configuration} array.
+ * The metadata of a checkpoint and the list of the checkpoint's data files. A checkpoint exists as soon as the manifest
+ * is durable on disk. A manifest is immutable, so callers must not modify the {@code configuration} array.
  *
  * @param group the id of the Raft group
  * @param index the index of the last log entry whose effects the checkpoint includes
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param files the data files in reading order; methods with an {@code int file} parameter expect a position in this
  *     list
  * @param versionOffset the amount that the shard adds to a log index to compute the version of a written entry
- * @param given the slots that the shard has handed to another shard but whose entries it still stores, or null if there
- *     are none
+ * @param given the slots that the shard has handed to another shard in a merge, while still storing their entries; null
+ *     if there are no such slots
  * @param sessionsVersion the format version of the contents of the sessions file, at least 1
  */
 public record CheckpointManifest(
@@ -41,13 +41,22 @@ public record CheckpointManifest(
         int sessionsVersion) {
 
     private static final int FIXED_BYTES = 72;
-    /** The size of the merge state, which manifests contain from {@link #MERGING_VERSION} on. */
+    /**
+     * The size in bytes of the fields that describe a shard merge. Manifests contain these fields in format version
+     * {@link #MERGING_VERSION} and later.
+     */
     private static final int MERGING_BYTES = 33;
 
-    /** The format version that adds the merge state, for a shard that has taken over slots or handed slots over. */
+    /**
+     * The format version that adds the fields for a shard merge. A shard needs these fields if it has received slots
+     * from another shard or handed slots to another shard.
+     */
     private static final int MERGING_VERSION = 2;
 
-    /** The format version that adds the field {@code sessionsVersion}, for a sessions file whose version is above 1. */
+    /**
+     * The manifest format version that adds the field {@code sessionsVersion}. A manifest needs this field if the
+     * sessions file has a version above 1.
+     */
     private static final int SESSIONS_VERSION = 3;
 
     /** The size of the field that {@link #SESSIONS_VERSION} adds. */

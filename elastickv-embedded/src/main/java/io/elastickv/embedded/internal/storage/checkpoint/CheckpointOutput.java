@@ -132,7 +132,7 @@ public final class CheckpointOutput implements EntrySink {
 
     /**
      * Syncs the file if at least {@link #SYNC_BYTES} bytes have been written since the last sync.
-     * {@link CheckpointWrite} calls this method between the steps of a part.
+     * {@link CheckpointWrite} writes a file in small steps, and calls this method between the steps.
      */
     void syncIfDue() throws IOException {
         if (position - synced >= SYNC_BYTES) {

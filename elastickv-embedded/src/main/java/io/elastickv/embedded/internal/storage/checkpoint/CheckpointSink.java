@@ -9,8 +9,10 @@ import java.io.IOException;
 public interface CheckpointSink {
 
     /**
-     * Receives one entry. The sink takes ownership of the arrays. The current version writes each entry once, but a
-     * checkpoint from an earlier release may contain two identical copies of an entry, and the sink then receives both.
+     * Receives one entry. The sink takes ownership of the arrays.
+     *
+     * <p>The sink may receive the same entry twice. This release writes each entry once, but a checkpoint from an
+     * earlier release may contain two identical copies.
      *
      * @param file the bucket file that contains the entry
      * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A capture (a copy-on-write view) of a replica's state, from which a checkpoint is written. The view stays the same
- * while the apply thread continues to modify the state. Only one thread at a time may use a source.
+ * A copy-on-write view of a replica's state, from which a checkpoint is written. Such a view is called a capture. The
+ * view stays the same while the replica continues to apply commands. Only one thread at a time may use a source.
  */
 public interface CheckpointSource {
 
@@ -75,7 +75,7 @@ public interface CheckpointSource {
 
         /**
          * Works like {@link #step}, but passes the entries to {@code sink} instead of writing them to a file. Each
-         * entry is passed once. Only the part for a bucket supports this method.
+         * entry is passed once. Only parts that hold the key-value entries of a bucket support this method.
          */
         default boolean stepEntries(EntrySink sink) throws IOException {
             throw new IllegalStateException("a part of kind " + kind() + " has no entries");

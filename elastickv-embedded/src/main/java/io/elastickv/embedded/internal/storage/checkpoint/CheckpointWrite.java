@@ -91,8 +91,9 @@ public final class CheckpointWrite {
     }
 
     /**
-     * Determines which parts must be written. An unchanged part reuses its file from the previous checkpoint and is
-     * released immediately. Returns false if a checkpoint at the source's index already exists.
+     * Determines which parts of the captured state must be written to new files. If a part has not changed, the method
+     * reuses the previous checkpoint's file and releases the part immediately. Returns false if a checkpoint at the
+     * source's index already exists.
      */
     private boolean begin() throws IOException {
         inventory.ensureDirectory();
@@ -163,7 +164,8 @@ public final class CheckpointWrite {
                 source.versionOffset(),
                 source.given(),
                 source.sessionsVersion()));
-        // A snapshot with the same index may have been published in the meantime, in which case it is the result.
+        // Meanwhile, a snapshot received from another replica may have become the checkpoint at the same index. In that
+        // case, that checkpoint is the result of this write.
         if (manifest.files().equals(completedFiles)) {
             inventory.trust(manifest);
         }

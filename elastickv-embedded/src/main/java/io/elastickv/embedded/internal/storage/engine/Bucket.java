@@ -4,10 +4,13 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash table that holds the entries of some consecutive slots. A bucket stores expiry times but does not interpret
- * them. The bucket takes ownership of the arrays passed in, and callers must not modify the arrays that it returns.
+ * A hash table that holds the entries of some consecutive slots. A bucket stores expiry times but never checks whether
+ * an entry has expired.
  *
- * <p>Thread-safe. After a split, two shards with different apply threads can use the same bucket for different keys.
+ * <p>The bucket takes ownership of the arrays passed in. Callers must not modify the arrays that the bucket returns.
+ *
+ * <p>A bucket is thread-safe. After a shard split, both resulting shards can use the same bucket for different keys,
+ * each shard from its own thread.
  */
 public interface Bucket {
 
@@ -33,7 +36,10 @@ public interface Bucket {
     @Nullable
     EntryInfo remove(byte[] key);
 
-    /** Returns an empty index page in the same kind of memory as the entries. The caller must free the page. */
+    /**
+     * Returns an empty page for an ordered key index. The page is on the heap or off the heap, like this bucket's
+     * entries. The caller must free the page.
+     */
     Page newPage();
 
     /** Starts to shrink the table if deletions have left much of it unused. {@link #moveEntries} completes the work. */
@@ -45,7 +51,10 @@ public interface Bucket {
     /** Moves a few entries into a resized table. */
     void moveEntries();
 
-    /** Returns whether a thread is waiting for the bucket's lock. Background work then pauses. */
+    /**
+     * Returns whether a thread is waiting for the bucket's lock. If so, background work pauses to let that thread
+     * proceed.
+     */
     boolean hasWaiters();
 
     /** Returns the reserved off-heap memory in bytes. Only part of that memory may be resident. */

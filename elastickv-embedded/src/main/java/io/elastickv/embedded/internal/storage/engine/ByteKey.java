@@ -4,9 +4,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a byte array for use as a key in a hash map. The array must not be modified afterwards. The class implements
- * {@link Comparable} so that a hash map can search colliding keys in a tree, which keeps lookups fast even if a client
- * deliberately chooses keys with the same hash code.
+ * Wraps a byte array for use as a key in a hash map. The array must not be modified afterwards.
+ *
+ * <p>{@code ByteKey} implements {@link Comparable} so that a hash map can keep colliding keys in a search tree. Lookups
+ * then stay fast even if a client deliberately chooses keys with the same hash code.
  */
 public final class ByteKey implements Comparable<ByteKey> {
 

@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  * A bucket outside the heap.
  *
  * <p>A stored entry consists of flags (1 byte), the version (8 bytes), the expiry time (8 bytes, only if the entry has
- * one) and the value. A large value is divided into pieces, which are stored in a second table. The entry then holds
- * the value's ID (8 bytes) and length (4 bytes) instead of the value. Numbers use the native byte order, because these
- * bytes never leave the process.
+ * one) and the value. Numbers use the native byte order, because these bytes never leave the process.
+ *
+ * <p>A large value is divided into pieces, which are stored in a second table. In place of the large value, the entry
+ * holds the value's ID (8 bytes) and length (4 bytes).
  */
 final class ChronicleBucket implements Bucket {
 
@@ -31,7 +32,10 @@ final class ChronicleBucket implements Bucket {
     private static final int VERSION_OFFSET = 1;
     private static final int EXPIRY_OFFSET = VERSION_OFFSET + Long.BYTES;
 
-    /** The size of an ID followed by an int, which is both the reference to a large value and the key of a piece. */
+    /**
+     * The size of an ID followed by an int. Two things have this layout: an entry's reference to a large value, and the
+     * key of one piece of a large value.
+     */
     private static final int REFERENCE_BYTES = Long.BYTES + Integer.BYTES;
 
     /** The sizes that are assumed until the bucket has seen real entries. */
@@ -242,7 +246,10 @@ final class ChronicleBucket implements Bucket {
         return new StoredValue(value, large.info().version(), large.info().expiresAtMillis());
     }
 
-    /** Frees the pieces of an entry that was replaced or removed, and returns the entry's description. */
+    /**
+     * Frees the separately stored pieces of a large value after its entry was replaced or removed. Returns the
+     * description of the old entry.
+     */
     private @Nullable EntryInfo removePieces(@Nullable Header old) {
         if (old == null) {
             return null;
@@ -299,7 +306,10 @@ final class ChronicleBucket implements Bucket {
         return new Header(info, large ? in.readLong(body) : 0);
     }
 
-    /** Returns the {@link StoredValue} of a small entry, the {@link Header} of a large entry, or null. */
+    /**
+     * Looks up a key. Returns a {@link StoredValue} if the value is small, a {@link Header} if the value is large, and
+     * null if the key is absent.
+     */
     private @Nullable Object findValueOrHeader(byte[] key) {
         byte[] entry = entries.get(key);
         if (entry == null) {

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * Lets Chronicle Map run without a Java compiler, by defining precompiled classes in Chronicle's packages under the
  * names that Chronicle looks up.
  *
- * <p>The Elastickv jar cannot contain classes in Chronicle's packages, because those packages would then be split
- * between two modules. This class therefore reads a class file from the engine package at run time and replaces the
- * class name in the file's constant pool (Java Virtual Machine Specification, section 4.4).
+ * <p>The replacement classes cannot be shipped in Chronicle's packages, because a package must not be split between two
+ * Java modules. They are therefore compiled in this package. At run time, {@code ChronicleClasses} reads each class
+ * file and replaces the class name in the constant pool (Java Virtual Machine Specification, section 4.4).
  */
 final class ChronicleClasses {
 

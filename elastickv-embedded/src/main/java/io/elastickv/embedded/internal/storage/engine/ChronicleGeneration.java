@@ -14,13 +14,13 @@ import net.openhft.chronicle.map.MapSegmentContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Chronicle Map of fixed capacity, with counters of its contents. A {@link ChronicleTable} replaces the map with a
- * new generation when the map is too small or too large. Reads may run concurrently with each other, but not with a
- * write.
+ * One Chronicle Map of fixed capacity, with counters of its contents. When the map becomes too small or too large,
+ * {@link ChronicleTable} replaces this object with a new {@code ChronicleGeneration}. Reads may run concurrently with
+ * each other, but not with a write.
  *
- * <p>A Chronicle Map that has used up all its extra tiers (overflow areas) loses an entry when an overwrite needs more
- * room, because the map frees the old entry before it fails to store the new one. Callers must therefore check
- * {@link #isFull} before each write.
+ * <p>Callers must check {@link #isFull} before each write, because a full Chronicle Map can lose an entry. When an
+ * overwrite needs more room, the map first frees the old entry and then stores the new entry. If the map has used up
+ * its extra tiers (overflow areas), the second step fails and the entry is gone.
  */
 final class ChronicleGeneration {
 
@@ -37,18 +37,22 @@ final class ChronicleGeneration {
     /** Lookups become slower when the map exceeds its capacity, so the map counts as full at this multiple. */
     private static final double FULL_FACTOR = 1.5;
 
-    // Writers wait while the keys of one segment are listed, which takes about 0.5 ms for a segment of this size.
+    // A map consists of segments. Listing the keys of one segment blocks writers, for about 0.5 ms at this segment
+    // size.
     private static final int ENTRIES_PER_SEGMENT = 4096;
     private static final double BYTES_PER_SEGMENT = 2 << 20;
 
     private static final int MIN_SEGMENTS = 4;
 
-    /** An entry must fit into one tier of a segment. A tier of this size holds the largest entry several times. */
+    /**
+     * The minimum size of a tier, which is a memory area within a segment of a Chronicle Map. Every entry must fit into
+     * one tier, and this size is several times the largest entry.
+     */
     private static final long MIN_TIER_BYTES = 512 * 1024;
 
     /**
-     * The map allocates memory in chunks, and rounds each entry up to whole chunks. Chronicle's default chunk size
-     * wastes up to a quarter of each entry, so an average entry is divided into at least this many chunks instead.
+     * The minimum number of chunks into which an average entry is divided. Chronicle Map rounds each entry up to whole
+     * chunks, so small chunks waste less memory. Chronicle's default chunk size wastes up to a quarter of each entry.
      */
     private static final int CHUNKS_PER_ENTRY = 16;
 
@@ -71,10 +75,16 @@ final class ChronicleGeneration {
     private long valueBytes;
     private long peakBytes;
 
-    /** Whether the map has used up half of its extra tiers. Asking the map before each write would be too slow. */
+    /**
+     * Whether the map has used up half of its extra tiers (overflow areas). The answer is cached here, because asking
+     * the map before each write would be too slow.
+     */
     private boolean fewTiersLeft;
 
-    /** Whether the last write replaced a value with one of the same length, so that the next probably does too. */
+    /**
+     * Whether the last write replaced a value with a new value of the same length. If so, the next write probably does
+     * the same.
+     */
     private boolean overwriting;
 
     // The position of nextKey().
@@ -175,8 +185,8 @@ final class ChronicleGeneration {
     }
 
     /**
-     * Replaces a value of the same length in place, and returns the result of {@code reader} for the old value. This is
-     * safe because the map stores no checksums and no read runs at the same time.
+     * Overwrites a value in place with a new value of the same length. Returns the result of {@code reader} for the old
+     * value. Overwriting in place is safe because the map stores no checksums and no read runs at the same time.
      */
     private static <R> R overwrite(long address, byte[] value, Reader<R> reader) {
         R old = reader.read(address, value.length);
@@ -212,8 +222,8 @@ final class ChronicleGeneration {
     }
 
     /**
-     * Returns the next key of a single pass over the map, or null after the last key. No key may be inserted after the
-     * first call. The returned key may have been removed in the meantime.
+     * Iterates over the map once: each call returns the next key, or null after the last key. No key may be inserted
+     * after the first call. A returned key may already have been removed from the map.
      */
     byte @Nullable [] nextKey() {
         while (listedKeys.isEmpty() && nextSegment < map.segments()) {

@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A precompiled implementation of {@link VanillaGlobalMutableState}. Without this class, Chronicle Map generates and
- * compiles an implementation when the first map is created, which takes one or two seconds and requires the module
- * {@code jdk.compiler}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle looks up.
+ * compiles an implementation when the first map is created. That compilation takes one or two seconds and requires the
+ * module {@code jdk.compiler}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle
+ * looks up.
  *
  * <p>The memory layout matches the generated class, which has five fields of 24, 40, 40, 32 and 64 bits.
  */

@@ -17,9 +17,9 @@ final class ChronicleStart {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ChronicleStart.class);
 
     /**
-     * The logger through which Chronicle warns that it cannot access some JDK internals. Elastickv does not need those
-     * internals, so {@link #start} silences the warning. The field keeps the logger from being garbage collected, which
-     * would reset its level.
+     * The logger through which Chronicle warns that some JDK internals are inaccessible. Elastickv does not need those
+     * internals, so {@link #start} changes the logger's level to silence the warning. This field keeps a strong
+     * reference, because the level would be lost if the logger were garbage collected.
      */
     private static final Logger CLEANER_LOG =
             Logger.getLogger("net.openhft.chronicle.core.internal.cleaner.ReflectionBasedByteBufferCleanerService");
@@ -39,9 +39,10 @@ final class ChronicleStart {
     }
 
     /**
-     * Initializes the thread affinity library with the system class loader as the context class loader. The library
-     * runs an external program, and the JDK starts a thread to wait for that program. The JDK's thread lives for
-     * another minute and would otherwise inherit and retain the application's class loader.
+     * Initializes the thread affinity library without leaking the application's class loader. The library runs an
+     * external program, and the JDK starts a thread that waits for the program. That thread inherits the context class
+     * loader and lives for another minute. This method therefore makes the system class loader the context class loader
+     * during the initialization.
      */
     private static void startAffinity() {
         Thread thread = Thread.currentThread();
@@ -89,8 +90,10 @@ final class ChronicleStart {
 
     /**
      * Disables Chronicle's background releaser, so that the thread that closes a map also frees the map's memory. By
-     * default, Chronicle frees memory on a background thread and in a shutdown hook, and both remain until the JVM
-     * exits. If other code in the JVM has already started the releaser, the releaser keeps running.
+     * default, Chronicle frees memory on a background thread and in a shutdown hook. The thread and the hook would
+     * remain until the JVM exits.
+     *
+     * <p>If other code in the JVM has already started the background releaser, this method does not stop it.
      */
     private static void startReleaserWithoutThread() {
         boolean first = PriorityHook.getRegisteredHook() == null;

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * <p>When a map is full or mostly unused, a new map of the right size replaces it. Writes go to the new map, and
  * {@link #moveEntries} empties the old map in the background. Each key is in exactly one map at any time.
  *
- * <p>The memory of an old map is released only when the map is empty, so a resize temporarily needs twice the map's
- * memory. To bound that amount, a large table is divided into parts by extendible hashing, and each part has its own
- * map.
+ * <p>A resize temporarily needs twice a map's memory, because the old map releases its memory only when it is empty. To
+ * limit this extra memory, a large table is divided into parts by key hash (extendible hashing). Each part has its own
+ * map and is resized separately.
  *
  * <p>Reads may run concurrently with each other, but not with any other method.
  */
@@ -28,12 +28,12 @@ final class ChronicleTable {
     /** A new map is given at least this capacity, because a smaller map would not save any resident memory. */
     private static final long MIN_MAP_BYTES = 2 << 20;
 
-    // A map is replaced if its entries use less than SHRINK_BELOW of its resident memory, and the difference is at
-    // least MIN_SAVED_BYTES.
+    // A map is replaced with a smaller map if two conditions hold. The entries use less than the fraction SHRINK_BELOW
+    // of the map's resident memory. The unused resident memory is at least MIN_SAVED_BYTES.
     private static final double SHRINK_BELOW = 0.8;
     private static final long MIN_SAVED_BYTES = 64 << 10;
 
-    /** A map that is created by shrinking has room for this multiple of its entries. */
+    /** When a map is shrunk, the new map's capacity is the current number of entries times this factor. */
     private static final int SHRUNK_RESERVE = 2;
 
     /** A step of {@link #moveEntries} ends after this many keys or bytes, which takes about 0.1 ms. */
@@ -44,7 +44,10 @@ final class ChronicleTable {
     /** The keys whose hashes agree in the lowest {@code depth} bits. */
     private static final class Part {
         final int depth;
-        /** The old maps that may still hold keys of this part. Several parts can share an old map. */
+        /**
+         * The old maps that are being emptied and may still hold keys of this part of the table. Several parts can
+         * share an old map.
+         */
         final List<ChronicleGeneration> older;
         /** The capacity of the next map to create. */
         TableSize size;
@@ -67,7 +70,10 @@ final class ChronicleTable {
     private final int maxEntryBytes;
     private final long maxMapBytes;
 
-    /** The parts by the lowest bits of the hash. The length is a power of two, and a part may occur several times. */
+    /**
+     * The parts of the table, indexed by the lowest bits of a key's hash. The length of the array is a power of two,
+     * and the same part may occur at several indexes.
+     */
     private Part[] directory;
 
     private final List<Part> parts = new ArrayList<>();
@@ -143,7 +149,10 @@ final class ChronicleTable {
         return part.current;
     }
 
-    /** Retires a part's map, and plans a new one with room for {@code factor} times the part's entries. */
+    /**
+     * Stops writing to the map of one part of the table, and queues that map to be emptied. Sets the capacity of the
+     * part's next map to {@code factor} times the part's entries.
+     */
     private void replace(Part part, ChronicleGeneration map, int factor) {
         part.current = null;
         part.older.add(0, map);
@@ -163,7 +172,10 @@ final class ChronicleTable {
         resize(part, contents, factor);
     }
 
-    /** Sets the capacity of the next map of a part that has no current map, after dividing the part if necessary. */
+    /**
+     * Sets the capacity of the next map for one part of the table. If that map would be too large, the part is divided
+     * first. The part must have no current map.
+     */
     private void resize(Part part, TableSize contents, int factor) {
         if (contents.bytes() * Math.min(factor, 2) > maxMapBytes && contents.entries() > 1) {
             for (Part half : divide(part)) {
@@ -211,7 +223,7 @@ final class ChronicleTable {
         return !draining.isEmpty();
     }
 
-    /** Moves a few entries out of the oldest retired map, and closes that map once it is empty. */
+    /** Moves a few entries out of the oldest map that is being replaced, and closes that map once it is empty. */
     void moveEntries() {
         if (draining.isEmpty()) {
             return;
@@ -232,7 +244,10 @@ final class ChronicleTable {
         }
     }
 
-    /** Writes the new copy before it removes the old one, so that a failure to allocate memory loses nothing. */
+    /**
+     * Moves one entry from an old map to the current map. The entry is written to the current map first, so a failure
+     * to allocate memory does not lose the entry.
+     */
     private int move(ChronicleGeneration old, byte[] key) {
         boolean moved = false;
         try {

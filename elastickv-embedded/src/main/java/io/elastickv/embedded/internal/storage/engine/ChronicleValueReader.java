@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * {@code map.getUsing(key, newLocation())} returns the value's <em>location</em>, which is its address and size in
  * native memory. A location is valid until the next write to the map.
  *
- * <p>Chronicle Map's own way to reach a value in place is a query context. A context consists of many objects for each
- * map and thread, which are rarely in the processor's cache, while {@code getUsing} touches only a few of them.
+ * <p>Chronicle Map normally gives in-place access to a value through a query context. This class uses {@code getUsing}
+ * instead, because that is faster. A query context consists of many objects for each map and thread, and those objects
+ * are rarely in the processor's cache. {@code getUsing} touches only a few of the objects.
  */
 final class ChronicleValueReader implements SizedReader<byte[]> {
 

@@ -12,10 +12,13 @@ final class HeapBucket implements Bucket {
     /** The size of the hash map's node and table cell, the two wrapper objects, and the two array headers. */
     private static final int ENTRY_OVERHEAD_BYTES = 136;
 
-    /** Writers wait while the entries are copied to a smaller table, so a table with more entries is not shrunk. */
+    /**
+     * The maximum number of entries in a table that may be shrunk. Shrinking copies all entries to a smaller table, and
+     * writers must wait during the copy.
+     */
     private static final int MAX_COPIED_ENTRIES = 4096;
 
-    /** A table is shrunk if it once held this many times its current number of entries. */
+    /** The hash table is shrunk when the peak number of entries is this many times the current number of entries. */
     private static final int SHRINK_FACTOR = 8;
 
     /**

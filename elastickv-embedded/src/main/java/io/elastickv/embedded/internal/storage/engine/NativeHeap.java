@@ -15,7 +15,10 @@ public final class NativeHeap {
 
     private static final Logger LOG = LoggerFactory.getLogger(NativeHeap.class);
 
-    /** Trimming visits all free blocks of the process, which is worthwhile only after this much was freed. */
+    /**
+     * The number of bytes that must have been freed before the native heap is trimmed. Trimming visits all free blocks
+     * of the process, so trimming after a smaller amount is not worthwhile.
+     */
     private static final long TRIM_AFTER_BYTES = 16 << 20;
 
     private static final AtomicLong FREED_BYTES = new AtomicLong();

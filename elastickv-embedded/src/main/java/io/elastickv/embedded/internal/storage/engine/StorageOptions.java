@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 /**
- * The size parameters of a shard's storage. Only {@code slotsPerBucket} affects the heap engine. The capacity of an
- * off-heap map reserves address space, and the map's pages use physical memory only once they are written.
+ * The size parameters of a shard's storage. The heap engine uses only {@code slotsPerBucket}; the other parameters
+ * apply to the off-heap engine. An off-heap map reserves address space for its whole capacity, but uses physical memory
+ * only for the pages that have been written.
  *
  * @param slotsPerBucket the number of consecutive slots that share a bucket, which must be a power of two; each bucket
  *     starts at a multiple of this number

@@ -14,8 +14,8 @@ public final class StoredBytes {
     public static final StoredBytes OFF_HEAP = new StoredBytes();
 
     /**
-     * The accounts are weakly referenced, so a bucket that is never closed stops counting once its account has been
-     * garbage collected.
+     * The accounts, each of which counts the bytes of one owner, such as a bucket. The references are weak. If a bucket
+     * is never closed, its bytes leave the total when its account is garbage collected.
      */
     private final Set<Account> accounts = Collections.newSetFromMap(new WeakHashMap<>());
 

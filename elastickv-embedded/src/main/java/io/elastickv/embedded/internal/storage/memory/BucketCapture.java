@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketCapture implements CheckpointSource.Part {
 
-    /** A step reads further slots until it has passed on this many entries or bytes. */
+    /** One step keeps reading slots until it has output this many entries or bytes. */
     private static final int STEP_ENTRIES = 256;
 
     private static final int STEP_BYTES = 64 << 10;
@@ -32,7 +32,10 @@ final class BucketCapture implements CheckpointSource.Part {
     private final long keys;
     private final AtomicLong heldBytes = new AtomicLong();
 
-    /** The snapshots of the slots. An element is null if the slot was empty, has been read, or has been released. */
+    /**
+     * The snapshot of each slot that still has to be read. An element is null if the slot was empty, has already been
+     * read, or has been released.
+     */
     private final AtomicReferenceArray<@Nullable SlotCapture> unread;
 
     private volatile boolean released;
@@ -113,7 +116,8 @@ final class BucketCapture implements CheckpointSource.Part {
             }
             next++;
         }
-        // Writers stop saving old versions when the snapshot fails, so the entries are valid only if it has not.
+        // Once the snapshot has failed, writers no longer save old versions, so the entries just read could be wrong.
+        // Check that the snapshot has not failed.
         owner.checkAlive();
         for (MergeChunk.Entry entry : entries) {
             byte[] key = entry.key();

@@ -17,12 +17,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the keys of each group in a store, and records which slots hold any of them. A group is a map or a kind of
- * system key (see {@link ReservedKeys#groupLength}). With these records, the size of a map is a sum of counters, and a
- * small map is found without searching every slot.
+ * Counts the keys of each key group in a store, and records which slots hold keys of each group. A key group is one map
+ * or one kind of system key (see {@link ReservedKeys#groupLength}). The size of a map is thus a sum of counters, and a
+ * small map can be found without searching every slot.
  *
- * <p>There is one counter for each block of 64 slots, so that a split has to recount only the block that it divides.
- * Any threads may read and add keys concurrently, but a removal must not run concurrently with another change.
+ * <p>Each key group has one counter for each block of 64 slots. A shard split therefore has to recount only the one
+ * block that contains the split point.
+ *
+ * <p>Any number of threads may read the counts and add keys concurrently. A removal must not run concurrently with any
+ * other change.
  */
 final class GroupCounts {
 
@@ -36,12 +39,17 @@ final class GroupCounts {
     /** The approximate heap size of a group's hash map entry and object headers. */
     private static final int GROUP_OVERHEAD_BYTES = 224;
 
-    /** Memory is allocated for this many blocks at a time, so that a map with few keys needs little of it. */
+    /**
+     * Counters are allocated for this many blocks of slots at a time, so that a map with few keys needs little memory.
+     */
     private static final int CHUNK_BLOCKS = 16;
 
     private static final int CHUNK_BYTES = 32 + 2 * CHUNK_BLOCKS * Long.BYTES;
 
-    /** The records of one group. Each block has a bitmap of its slots that hold keys, followed by a key count. */
+    /**
+     * The records of one key group, such as a map. For each block of 64 slots, there is a bitmap of the slots that hold
+     * keys of the group, followed by a key count.
+     */
     private final class Group {
         private final AtomicReferenceArray<@Nullable AtomicLongArray> chunks =
                 new AtomicReferenceArray<>(BLOCKS / CHUNK_BLOCKS);
@@ -70,7 +78,10 @@ final class GroupCounts {
             return chunk == null ? 0 : chunk.get(2 * (block % CHUNK_BLOCKS) + field);
         }
 
-        /** Adds to a block's count, and sets the bits of some slots (if the change is positive) or clears them. */
+        /**
+         * Adds {@code change} to the key count of a block of slots. If {@code change} is positive, sets
+         * {@code slotBits} in the block's bitmap. Otherwise, clears those bits.
+         */
         void change(int block, long slotBits, long change) {
             AtomicLongArray chunk = chunk(block / CHUNK_BLOCKS);
             int at = 2 * (block % CHUNK_BLOCKS);
@@ -117,7 +128,10 @@ final class GroupCounts {
         group.change(block, slotBits, count);
     }
 
-    /** Subtracts keys of one slot. {@code wereLast} says whether the slot has no further keys of the group. */
+    /**
+     * Subtracts {@code count} keys of one slot from a group's counter. {@code wereLast} is true if the slot now holds
+     * no more keys of the group.
+     */
     void remove(byte[] prefix, int slot, long count, boolean wereLast) {
         remove(new ByteKey(prefix), slot / BLOCK_SLOTS, wereLast ? 1L << slot : 0, count);
     }
@@ -195,12 +209,15 @@ final class GroupCounts {
         return List.copyOf(first);
     }
 
-    /** Stops counting this instance as stored data, because its store has discarded it. */
+    /** Removes the memory of this object from the total of stored bytes. Called when the store discards this object. */
     void release() {
         account.add(-account.bytes());
     }
 
-    /** Returns the bits that stand for {@code slot} and all later slots in the bitmap of a block at or after it. */
+    /**
+     * Returns a mask for the bitmap of {@code block} that selects all slots from {@code slot} upwards. {@code block}
+     * must be the block that contains {@code slot}, or a later block.
+     */
     private static long bitsFrom(int slot, int block) {
         return block == slot / BLOCK_SLOTS ? -1L << slot : -1L;
     }

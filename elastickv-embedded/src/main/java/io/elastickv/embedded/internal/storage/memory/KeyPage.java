@@ -9,9 +9,15 @@ import java.util.List;
  * Reads and modifies the sorted keys in one index page. An instance works on a copy of the page and serves one
  * operation on one thread.
  *
- * <p>The keys are front-coded. Each record holds the length of the prefix that the key shares with the previous key,
- * the length of the remaining suffix, and the suffix. Both lengths are variable-length integers. The keys of a map or
- * of a partition have long common prefixes, so most records are only a few bytes long.
+ * <p>The keys in a page are prefix-compressed. Each key is stored as a record of three fields:
+ *
+ * <ul>
+ *   <li>the length of the prefix that the key shares with the previous key, as a variable-length integer;
+ *   <li>the length of the remaining suffix, as a variable-length integer;
+ *   <li>the suffix.
+ * </ul>
+ *
+ * <p>The keys of one map or one partition have long common prefixes, so most records are only a few bytes long.
  */
 final class KeyPage {
 
@@ -99,7 +105,8 @@ final class KeyPage {
     static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
         KeyPage keys = new KeyPage(page, 0);
         keys.seek(interval.from());
-        // The prefix that the first record omits is also a prefix of the key that was sought.
+        // Each record omits the prefix that it shares with the previous key. For the first record read here, the start
+        // of the interval has that same prefix, and can stand in for the previous key.
         byte[] previous = interval.from();
         byte[] to = interval.to();
         for (int at = keys.start; at < keys.length; at = keys.end) {
@@ -144,8 +151,9 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // A record that shares more bytes with its predecessor than the key does is less than the key, like that
-            // predecessor. A record that shares fewer bytes is greater than the key.
+            // The previous record is less than the search key, and their first "matched" bytes are equal. If this
+            // record shares more than "matched" bytes with the previous record, this record is also less than the
+            // search key. If it shares fewer bytes, it is greater than the search key.
             if (shared > matched) {
                 continue;
             }
@@ -177,7 +185,8 @@ final class KeyPage {
                 - commonWithPrevious;
         int newLength = insertedEnd;
         if (start < length) {
-            // The current record follows the new key, and may share a longer prefix with it.
+            // The current record will follow the inserted key. The record may share a longer prefix with the inserted
+            // key than with its old predecessor.
             int keptSuffix = suffix + commonWithCurrent - shared;
             int target = insertedEnd + headerBytes(commonWithCurrent, end - keptSuffix);
             System.arraycopy(bytes, keptSuffix, bytes, target, length - keptSuffix);
@@ -195,7 +204,8 @@ final class KeyPage {
             page.set(bytes, removedStart, removedStart);
             return;
         }
-        // The next record must now store the bytes that it shared with the removed key only.
+        // The next record omits the prefix that it shares with the removed key. If its new predecessor lacks some of
+        // those bytes, the next record must now store them itself.
         readRecord(end);
         int newShared = Math.min(shared, removedShared);
         int inherited = shared - newShared;

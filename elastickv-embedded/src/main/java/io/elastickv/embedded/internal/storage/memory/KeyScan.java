@@ -13,10 +13,15 @@ import org.jspecify.annotations.Nullable;
 /** Reads one page for {@link ShardStore#scan}. */
 final class KeyScan {
 
-    /** A page of long keys ends early, so that it fits into a response. */
+    /**
+     * The size at which a page of scan results ends early, so that a page of long keys still fits into one response.
+     */
     private static final long MAX_PAGE_BYTES = 8 << 20;
 
-    /** A page ends early after it has skipped this many expired, dead or system keys. */
+    /**
+     * A page of scan results ends early after the scan has skipped this many keys. The scan skips expired keys, system
+     * keys, and keys that a range delete has removed but not yet freed.
+     */
     private static final int MAX_SKIPPED_KEYS = 10_000;
 
     private static final byte[] ANY_PREFIX = {};
@@ -49,13 +54,17 @@ final class KeyScan {
         return new ScanResult(found, endOrder);
     }
 
-    /** Adds some keys of a slot to the page, and returns the next position. Does not advance if the page is full. */
+    /**
+     * Adds some keys of a slot to the page of scan results, and returns the next scan position. If the page is already
+     * full, returns the same position.
+     */
     private long readSlice(Slot slot, long from, long endOrder) {
         if (found.size() >= limit || bytes >= MAX_PAGE_BYTES || skipped >= MAX_SKIPPED_KEYS) {
             return from;
         }
         int endHash = (int) Math.min(ScanIndex.END, endOrder - ScanPosition.order(slot.number, 0));
-        // Reading more keys at once avoids sorting a small slot again for each skipped key.
+        // Each read of a small slot sorts all its keys. The more keys the scan has skipped, the more keys it reads at
+        // once, so that it does not sort the slot again for each skipped key.
         int wanted = limit - found.size();
         ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
         long nowMillis = slot.logTimeMillis();

@@ -9,11 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sorted set of keys, stored as a counted B+tree. Each node knows how many keys it contains, so the tree finds a key
- * by its rank (its position in sorted order) and counts a range in logarithmic time.
+ * A sorted set of keys, stored as a B+tree in which each node records the number of keys in its subtree. With these
+ * counts, two operations take logarithmic time: finding the key at a given rank (position in sorted order), and
+ * counting the keys in a range.
  *
- * <p>The keys are in {@linkplain KeyPage pages} that the storage engine provides. Only the nodes above the pages are
- * Java objects, and they take about 100 bytes for each page of up to 256 keys.
+ * <p>The tree stores its keys in {@linkplain KeyPage pages} that the storage engine provides. A page holds up to 256
+ * keys. Only the tree nodes above the pages are Java objects, and these nodes take about 100 bytes per page.
  *
  * <p>Reads may run concurrently with each other, but not with a write.
  */
@@ -28,7 +29,8 @@ final class KeyTree {
         void resized(long bytes);
     }
 
-    // A leaf is divided when it exceeds either maximum, unless it has too few keys to be worth dividing.
+    // A leaf is divided when it exceeds MAX_LEAF_KEYS or MAX_LEAF_BYTES. A leaf with fewer than MIN_DIVIDED_KEYS keys
+    // is never divided.
     private static final int MAX_LEAF_KEYS = 256;
     private static final int MAX_LEAF_BYTES = 8 << 10;
     private static final int MIN_DIVIDED_KEYS = 16;
@@ -37,7 +39,10 @@ final class KeyTree {
     private static final byte[] NO_FLOOR = {};
 
     private abstract static class Node {
-        /** Separates this node from its left sibling. Not meaningful for the first child of a parent. */
+        /**
+         * The separator key between this node and its left sibling. The value has no meaning if this node is its
+         * parent's first child.
+         */
         byte[] floor = NO_FLOOR;
 
         long size;
@@ -126,7 +131,10 @@ final class KeyTree {
         return Math.max(0, rank(interval.to()) - rank(interval.from()));
     }
 
-    /** Returns up to {@code limit} keys from the start of an interval, or from its end in descending order. */
+    /**
+     * Returns the first {@code limit} keys of an interval in ascending order. If {@code reverse} is true, returns the
+     * last {@code limit} keys in descending order instead. Returns fewer keys if the interval has fewer.
+     */
     List<byte[]> keys(KeyInterval interval, boolean reverse, int limit) {
         if (reverse) {
             long to = rank(interval.to());
@@ -215,7 +223,7 @@ final class KeyTree {
         return true;
     }
 
-    /** Moves the upper half of a node that is too large to a new node. Returns the new node, or null. */
+    /** If a node is too large, moves its upper half to a new node and returns the new node. Otherwise, returns null. */
     private @Nullable Node divideIfLarge(Node node) {
         if (node instanceof Leaf leaf) {
             if (leaf.size <= MAX_LEAF_KEYS && (leaf.page.length() <= MAX_LEAF_BYTES || leaf.size < MIN_DIVIDED_KEYS)) {
@@ -371,7 +379,10 @@ final class KeyTree {
         return first.get(0);
     }
 
-    /** Appends the leaves below a node to a list, and gives the first leaf the node's valid {@code floor}. */
+    /**
+     * Appends the leaves below a node to a list. Sets the separator key of the first leaf to {@code floor}, because a
+     * first child has no valid separator key of its own.
+     */
     private static void collectLeaves(Node node, byte[] floor, List<Node> into) {
         if (node instanceof Branch branch) {
             for (int i = 0; i < branch.children.size(); i++) {

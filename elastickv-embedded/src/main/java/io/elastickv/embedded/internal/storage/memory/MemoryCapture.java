@@ -13,9 +13,12 @@ import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy-on-write snapshot of a {@link MemoryStore}. The snapshot refers to the store's slots. Before a writer changes
- * an entry that the snapshot's reader has not reached yet, the writer saves the old version in a {@link SlotCapture}.
- * If slots move to another store in a split, that store's writer does the same.
+ * A copy-on-write snapshot of a {@link MemoryStore}. The snapshot refers to the store's slots instead of copying them.
+ * Before a writer changes an entry that the snapshot's reader has not read yet, the writer saves the old version in a
+ * {@link SlotCapture}.
+ *
+ * <p>If a shard split moves slots to another store, the writer of the new store also saves old versions for this
+ * snapshot.
  */
 final class MemoryCapture implements StoreCapture {
 
@@ -28,13 +31,19 @@ final class MemoryCapture implements StoreCapture {
     private final List<BucketCapture> parts = new ArrayList<>();
     private final int firstBucket;
 
-    /** The parts by bucket number, starting at {@link #firstBucket}. A bucket without entries has no part. */
+    /**
+     * The parts of the snapshot, one for each bucket, starting with the bucket {@link #firstBucket}. The element is
+     * null for a bucket without entries.
+     */
     private final @Nullable BucketCapture[] partOfBucket;
 
     private volatile @Nullable String failure;
     private volatile boolean closed;
 
-    /** The old versions of large values, which could exhaust a small heap. Guarded by this object's monitor. */
+    /**
+     * The old versions of large values. They are kept in a bucket because they could exhaust a small heap. Guarded by
+     * this object's monitor.
+     */
     private @Nullable Bucket largeValues;
 
     /**
@@ -94,7 +103,7 @@ final class MemoryCapture implements StoreCapture {
         largeValues.put(key, value.value(), value.version(), value.expiresAtMillis());
     }
 
-    /** Returns and forgets a value that {@link #saveLarge} has saved. Returns null if the snapshot is over. */
+    /** Removes and returns a value that {@link #saveLarge} has saved. Returns null if the snapshot has ended. */
     synchronized @Nullable StoredValue takeLarge(byte[] key) {
         if (largeValues == null) {
             return null;

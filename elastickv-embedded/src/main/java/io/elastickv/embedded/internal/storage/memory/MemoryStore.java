@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** A store that keeps all entries in memory, either in Chronicle Map or on the heap. */
 public final class MemoryStore implements ShardStore {
 
-    /** A range of up to this many keys is removed key by key, which leaves no work for the background. */
+    /** A range delete of up to this many keys removes each key immediately, so that no background cleanup is needed. */
     private static final int SMALL_RANGE_KEYS = 32;
 
     private final StoreLayout layout;
@@ -39,7 +39,10 @@ public final class MemoryStore implements ShardStore {
     private final RangeCounter counter = new RangeCounter(this);
     private final StoreUpkeep upkeep = new StoreUpkeep(captures::needs);
 
-    /** For each bucket, the index of the last command that changed it. A checkpoint reuses unchanged buckets' files. */
+    /**
+     * For each bucket, the log index of the last command that changed the bucket. A checkpoint uses this index to
+     * detect unchanged buckets, whose files the checkpoint can reuse.
+     */
     private final AtomicLongArray lastChanges;
 
     /** Incremented at the beginning and at the end of each batch, so the count is odd during a batch. */
@@ -345,8 +348,9 @@ public final class MemoryStore implements ShardStore {
     }
 
     /**
-     * Reads from the slot's bucket without the slot's lock, because the slot and its lock are rarely in the processor's
-     * cache. The read is repeated under the lock if it has overlapped with a batch or with {@link #clear}.
+     * Reads a key directly from the slot's bucket, without taking the slot's lock. This shortcut is faster because the
+     * slot object and its lock are rarely in the processor's cache. If the read overlapped with a write batch or with
+     * {@link #clear}, the method reads again under the lock.
      */
     @Override
     public Timed<StoredValue> getTimed(int slot, byte[] key) {
@@ -364,8 +368,11 @@ public final class MemoryStore implements ShardStore {
     }
 
     /**
-     * Returns the current table, or throws if the store no longer has the slot. The table is read before the check,
-     * because a split that is followed by {@link #clear} replaces the table with a smaller one.
+     * Returns the current slot table, or throws an exception if this store no longer owns the slot.
+     *
+     * <p>The method must read the table first and check the ownership second. In the opposite order, a split and a
+     * {@link #clear} could run between the two steps. The method would then return a new, smaller table that lacks the
+     * slot.
      */
     private SlotTable tableWith(int slot) {
         SlotTable current = table;

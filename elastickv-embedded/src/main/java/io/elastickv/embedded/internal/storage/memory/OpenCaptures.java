@@ -5,8 +5,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots that may refer to a store's slots. One of them can be the store's own snapshot. The others were opened
- * by stores from which this store was split. Only the apply thread changes the set, and any thread may read it.
+ * The set of open snapshots that may refer to a store's slots. The set can contain a snapshot that the store opened
+ * itself. The set can also contain snapshots opened by earlier owners of the slots, before a shard split. Only the
+ * apply thread changes the set, and any thread may read the set.
  */
 final class OpenCaptures {
 
@@ -32,7 +33,10 @@ final class OpenCaptures {
         }
     }
 
-    /** Informs a store that takes over some slots of the snapshots that may refer to these slots. */
+    /**
+     * Adds the snapshots in this set to {@code other}, which belongs to a store that takes over some slots. The
+     * snapshots may still refer to those slots.
+     */
     void shareWith(OpenCaptures other) {
         other.all = all;
     }

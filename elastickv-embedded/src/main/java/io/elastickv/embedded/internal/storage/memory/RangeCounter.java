@@ -10,14 +10,20 @@ final class RangeCounter {
 
     private final MemoryStore store;
 
-    /** Odd while slots are moving to another store, during which the store's totals are not valid. */
+    /**
+     * A counter that is odd while slots are moving to another store. During such a move, the store's totals are not
+     * valid.
+     */
     private final AtomicInteger handOvers = new AtomicInteger();
 
     RangeCounter(MemoryStore store) {
         this.store = store;
     }
 
-    /** Makes counts throw {@link SlotMovedException} until {@link #endHandOver}, so that their callers retry. */
+    /**
+     * Marks the start of a move of slots to another store. Until {@link #endHandOver} is called, the counting methods
+     * throw {@link SlotMovedException}, so that their callers retry.
+     */
     void beginHandOver() {
         handOvers.incrementAndGet();
     }
@@ -43,7 +49,10 @@ final class RangeCounter {
         return sum;
     }
 
-    /** Throws unless the totals have been valid since {@link #handOvers} had the value {@code before}. */
+    /**
+     * Throws an exception if a move of slots to another store may have made the totals invalid during a count.
+     * {@code before} is the value of {@link #handOvers} at the start of the count.
+     */
     private void checkNoHandOver(int before, int last) {
         store.checkKept(last);
         if (before % 2 != 0 || handOvers.get() != before) {

@@ -9,19 +9,25 @@ import java.util.List;
  * Lists the keys of one slot in the order of their {@linkplain ScanPosition#hash hashes}. Scans use this order because
  * a Redis cursor is a number, which has room for a hash but not for a key.
  *
- * <p>Most slots are small, and sorting their keys for each page is cheaper than maintaining a second tree. Only a large
- * slot gets a tree in hash order. Reads may run concurrently with each other, but not with a write.
+ * <p>Only a large slot gets a second tree that keeps its keys in hash order. Most slots are small, and for them it is
+ * cheaper to sort the keys again for each page of a scan.
+ *
+ * <p>Reads may run concurrently with each other, but not with a write.
  */
 final class ScanIndex {
 
     /** One more than the largest hash. */
     static final int END = 1 << 24;
 
-    // A slot gets a tree once it has more keys than MAX_SORTED_KEYS, or a key longer than MAX_SORTED_KEY_BYTES.
+    // A slot gets a tree in hash order once it has more than MAX_SORTED_KEYS keys, or once one of its keys is longer
+    // than MAX_SORTED_KEY_BYTES.
     private static final int MAX_SORTED_KEYS = 512;
     private static final int MAX_SORTED_KEY_BYTES = 1024;
 
-    /** Bounds the memory for one slice of the tree if the keys are very long. */
+    /**
+     * The maximum number of keys that are read from the tree at once. The limit bounds the memory used if the keys are
+     * very long.
+     */
     private static final int MAX_SLICE_KEYS = 128;
 
     private static final int HASH_BYTES = 3;
@@ -43,7 +49,7 @@ final class ScanIndex {
         this.inHashOrder = new KeyTree(pages);
     }
 
-    /** Records a key that has just been added to the slot's tree in key order. */
+    /** Records that a key has just been added to the slot's main, key-ordered tree. */
     void added(byte[] key) {
         if (!inHashOrder.isEmpty()) {
             inHashOrder.add(element(ScanPosition.hash(key), key));
@@ -54,7 +60,10 @@ final class ScanIndex {
         }
     }
 
-    /** Records that a key has left the slot's tree in key order. Until this call, slices may include the key. */
+    /**
+     * Records that a key has been removed from the slot's main, key-ordered tree. Until this call, {@link #slice} may
+     * still return the key.
+     */
     void removed(byte[] key) {
         if (inKeyOrder.isEmpty()) {
             inHashOrder.clear();
@@ -63,7 +72,9 @@ final class ScanIndex {
         }
     }
 
-    /** Returns keys whose hashes are at least {@code fromHash} and less than {@code endHash}, up to about a limit. */
+    /**
+     * Returns up to about {@code limit} keys whose hashes are at least {@code fromHash} and less than {@code endHash}.
+     */
     Slice slice(int fromHash, int endHash, int limit) {
         return inHashOrder.isEmpty() ? sort(fromHash, endHash, limit) : readTree(fromHash, endHash, limit);
     }

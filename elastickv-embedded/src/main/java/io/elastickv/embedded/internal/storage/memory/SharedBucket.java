@@ -6,11 +6,13 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A bucket together with the slots that store their entries in it. After a split, these slots can belong to different
- * stores. The bucket is closed when its last slot has left. Thread-safe.
+ * A bucket (a hash table of entries), together with the set of slots that use the bucket. After a shard split, these
+ * slots can belong to different stores. The bucket is closed when the last slot stops using the bucket. This class is
+ * thread-safe.
  *
- * <p>Two {@link Slot} objects with the same number can exist at once, for example while a merge copies a slot to
- * another shard on the same node. Their keys would collide, so a bucket admits each slot number only once.
+ * <p>A bucket accepts each slot number only once. Two {@link Slot} objects with the same number can exist, for example
+ * while a merge copies a slot to another shard on the same node. If both objects used the same bucket, their keys would
+ * collide.
  */
 final class SharedBucket {
 
@@ -22,7 +24,7 @@ final class SharedBucket {
     private final BitSet members = new BitSet();
     private int membersInUse = 1;
 
-    /** The slots of closed stores whose entries are still in the bucket. */
+    /** The slots that belonged to a store that is now closed, and that still have entries in this bucket. */
     private List<Slot> orphans = List.of();
 
     /** Creates an instance whose only member is {@code slot}. */
@@ -32,7 +34,10 @@ final class SharedBucket {
         members.set(slot - firstSlot);
     }
 
-    /** Adds a slot, unless the bucket already has a slot with that number or is about to be closed. */
+    /**
+     * Adds a slot to this bucket. Returns false instead if the bucket already has a slot with that number or is about
+     * to be closed.
+     */
     synchronized boolean tryJoin(int slot) {
         if (membersInUse == 0 || members.get(slot - firstSlot)) {
             return false;
@@ -47,12 +52,18 @@ final class SharedBucket {
         membersInUse--;
     }
 
-    /** Returns whether any slot is still in use. Otherwise the bucket will be closed, and need not be emptied first. */
+    /**
+     * Returns whether any slot of this bucket is still in use. If no slot is in use, the whole bucket will be closed,
+     * so there is no need to remove its entries one by one.
+     */
     synchronized boolean isInUse() {
         return membersInUse > 0;
     }
 
-    /** Leaves a slot of a closed store for another store to free. Returns false if no other store uses the bucket. */
+    /**
+     * Registers a slot whose store has been closed, so that another store that uses this bucket frees the slot's
+     * entries. Returns false if no other store uses the bucket.
+     */
     synchronized boolean tryAddOrphan(Slot slot) {
         if (membersInUse == 0) {
             return false;
@@ -71,7 +82,7 @@ final class SharedBucket {
         return taken;
     }
 
-    /** Removes a discarded slot, and closes the bucket after the last one. */
+    /** Removes a discarded slot from this bucket. Closes the bucket if no other slot remains. */
     synchronized void leave(int slot) {
         members.clear(slot - firstSlot);
         if (members.isEmpty()) {

@@ -12,12 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one slot: their values in a bucket, and their keys in ordered indexes. Callers must hold the read lock
- * to read the slot and the write lock to change it.
+ * The entries of one slot. The values are stored in a bucket (a hash table), and the keys are also stored in ordered
+ * indexes. Callers must hold the slot's read lock for reads, and the slot's write lock for changes.
  *
- * <p>The tree in key order defines which keys exist. A large range delete only cuts keys out of that tree. Their
- * entries stay in the bucket and in the other indexes as <em>dead entries</em>, which reads ignore, until
- * {@link #sweep} removes them in the background.
+ * <p>A key exists only if the slot's key-ordered tree contains the key. A large range delete removes keys only from
+ * that tree. The deleted entries stay in the bucket and in the other indexes, and are called <em>dead entries</em>.
+ * Reads ignore dead entries, and {@link #sweep} later removes them in the background.
  */
 final class Slot implements SlotReader, KeyTree.Pages {
 
@@ -35,7 +35,10 @@ final class Slot implements SlotReader, KeyTree.Pages {
     private final ScanIndex scanIndex = new ScanIndex(keys, this);
     private @Nullable ExpiryIndex expiries;
 
-    /** The keys that range deletes have cut out and that are not swept yet, or null if there are none. */
+    /**
+     * The keys that range deletes have removed, but whose entries {@link #sweep} has not freed yet. Null if there are
+     * no such keys.
+     */
     private @Nullable ArrayDeque<KeyTree> deadKeys;
 
     private SlotTable table;
@@ -75,13 +78,18 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return mayBeLive(key) ? bucket.describe(key) : null;
     }
 
-    /** Returns the entry of a key even if the entry is dead. */
+    /**
+     * Returns the entry of a key, even if a range delete has removed the key and the entry is only waiting to be freed.
+     */
     @Nullable
     StoredValue getEvenIfDead(byte[] key) {
         return bucket.get(key);
     }
 
-    /** Returns false if the bucket's entry for a key, should there be one, is dead. */
+    /**
+     * Returns whether the bucket's entry for a key can be trusted. If the result is false, the key does not exist, and
+     * any entry in the bucket is a leftover of a range delete.
+     */
     boolean mayBeLive(byte[] key) {
         return deadKeys == null || keys.contains(key);
     }
@@ -114,7 +122,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Examines up to {@code limit} keys that have expired by {@code nowMillis}, and adds the live ones to a list.
+     * Examines up to {@code limit} keys that have expired by {@code nowMillis}, and adds them to a list. Keys that a
+     * range delete has already removed are not added.
      *
      * @param skip the number of expired keys that earlier calls have examined
      * @return the number of examined keys
@@ -132,7 +141,10 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return examined[0];
     }
 
-    /** See {@link ScanIndex#slice}. The result may include the keys of dead entries. */
+    /**
+     * See {@link ScanIndex#slice}. The result may include keys that a range delete has removed but that are not freed
+     * yet.
+     */
     ScanIndex.Slice scan(int fromHash, int endHash, int limit) {
         return scanIndex.slice(fromHash, endHash, limit);
     }
@@ -209,12 +221,15 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return removeEntry(key);
     }
 
-    /** Turns the entries of an interval into dead entries, and returns their keys. The slot owns the returned tree. */
+    /**
+     * Deletes the keys of an interval, but leaves their entries for {@link #sweep} to free later. Returns a tree of the
+     * deleted keys, which this slot still owns.
+     */
     KeyTree cut(KeyInterval interval) {
         changeCount++;
         KeyTree removed = keys.cut(interval);
         countKeys(-removed.size(), 0);
-        // The keys of a group are adjacent, so one step covers a whole group.
+        // The keys of one map are adjacent in key order, so one iteration can subtract all keys of a map.
         for (byte[] reserved : ReservedKeys.prefixes()) {
             KeyInterval candidates = KeyInterval.withPrefix(reserved);
             long end = removed.rank(candidates.to());
@@ -230,7 +245,10 @@ final class Slot implements SlotReader, KeyTree.Pages {
         return removed;
     }
 
-    /** Subtracts the key with the given rank from the counters, or its whole map. Returns the number of keys. */
+    /**
+     * Subtracts the key at position {@code rank} of {@code removed} from the counters. If that key belongs to a map,
+     * subtracts all keys of that map in {@code removed} at once. Returns the number of subtracted keys.
+     */
     private long subtractGroupAt(KeyTree removed, long rank) {
         byte[] key = removed.slice(rank, rank + 1).get(0);
         byte[] group = GroupCounts.prefixOf(key);
@@ -246,7 +264,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
         table.groups.remove(group, number, count, keys.count(KeyInterval.withPrefix(group)) == 0);
     }
 
-    /** Removes an entry from the bucket and from the indexes other than the tree in key order. */
+    /** Removes an entry from the bucket, the scan index and the expiry index. Does not change the key-ordered tree. */
     private @Nullable EntryInfo removeEntry(byte[] key) {
         EntryInfo old = bucket.remove(key);
         if (old != null) {
@@ -291,7 +309,10 @@ final class Slot implements SlotReader, KeyTree.Pages {
         table.indexBytes.addAndGet(bytes);
     }
 
-    /** Moves this slot and its share of the totals to another table. The caller moves the group counts. */
+    /**
+     * Moves this slot to another table, and moves the slot's key and byte counts to that table's totals. The caller
+     * must move the slot's {@link GroupCounts} separately.
+     */
     void moveTo(SlotTable target) {
         addTotals(-1);
         table.set(number, null);
@@ -338,8 +359,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Does one step of freeing this slot, after its store has called {@link SharedBucket#retireMember}. The entries are
-     * removed one by one only if other slots continue to use the bucket.
+     * Does one step of freeing this slot. The store must already have called {@link SharedBucket#retireMember}. If
+     * other slots still use the bucket, this slot's entries are removed one by one. Otherwise, closing the bucket frees
+     * all entries at once.
      *
      * @return whether the slot is completely freed
      */

@@ -13,11 +13,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot of one slot. The reader visits the keys in order. A writer saves the old version of an entry before its
- * first change, unless the reader has already passed the key. The slot's lock guards this object.
+ * The copy-on-write snapshot of one slot. The snapshot's reader visits the keys in order. If a writer is about to
+ * change a key that the reader has not reached yet, the writer first saves the old version. Only the first change of
+ * each key is saved. The slot's lock guards this object.
  *
- * <p>A large range delete saves nothing. Its entries stay in the bucket until the reader has finished with the slot, so
- * the snapshot only remembers their keys.
+ * <p>A large range delete does not copy the deleted values into the snapshot. The deleted entries stay in the bucket
+ * until the snapshot's reader has finished with the slot. The snapshot therefore needs to remember only the deleted
+ * keys.
  */
 final class SlotCapture implements KeyTree.Pages {
 
@@ -25,14 +27,18 @@ final class SlotCapture implements KeyTree.Pages {
     private static final int ENTRY_OVERHEAD_BYTES = 160;
 
     /**
-     * A value that is saved off the heap counts towards the snapshot's memory limit with its length divided by this.
+     * Discounts old values that are saved off the heap. Such a value counts only {@code length / OFF_HEAP_DIVISOR}
+     * bytes towards the snapshot's memory limit.
      */
     private static final int OFF_HEAP_DIVISOR = 8;
 
     /** The reader holds the slot's lock for at most this many keys. */
     private static final int KEYS_PER_READ = 256;
 
-    /** The keys of a smaller range delete are copied, so that a lookup need not search a tree for each delete. */
+    /**
+     * The size limit for a small range delete. The keys of all small range deletes are copied into one shared tree, so
+     * that a lookup need not search a separate tree for each delete.
+     */
     private static final int MAX_COPIED_KEYS = 2048;
 
     /**
@@ -70,7 +76,8 @@ final class SlotCapture implements KeyTree.Pages {
             return;
         }
         if (!changed) {
-            // Keys above the snapshot's largest key need no record, which makes appending to a partition free.
+            // A key above the snapshot's largest key cannot be part of the snapshot, so nothing needs to be saved.
+            // Appending keys to a partition therefore costs the snapshot nothing.
             changed = true;
             byte[] largest = slot.keys(KeyInterval.ALL, true, 1).get(0);
             unread = unread.before(Arrays.copyOf(largest, largest.length + 1));
@@ -110,7 +117,10 @@ final class SlotCapture implements KeyTree.Pages {
         part.hold(entry.bytes());
     }
 
-    /** Must be called after a range delete has turned the entries of {@code keys} into dead entries. */
+    /**
+     * Must be called after a range delete has removed {@code keys} from the slot, while their entries are still in the
+     * bucket.
+     */
     void rangeDeleted(KeyTree keys) {
         if (complete) {
             return;
@@ -186,7 +196,10 @@ final class SlotCapture implements KeyTree.Pages {
         }
     }
 
-    /** Returns the smallest unread keys among the slot's current keys, the changed keys and the deleted ranges. */
+    /**
+     * Returns the next keys to read, in ascending order. The keys come from three sources: the slot's current keys, the
+     * keys changed since the snapshot was opened, and the keys of deleted ranges.
+     */
     private List<byte[]> nextKeys() {
         List<byte[]> current = slot.keys(unread, false, KEYS_PER_READ);
         if ((saved == null || saved.isEmpty()) && deletedRanges.isEmpty()) {

@@ -6,14 +6,20 @@ import java.util.concurrent.locks.AbstractQueuedSynchronizer;
  * The reentrant read-write lock of one slot. A thread that holds the write lock may also take the read lock, but not
  * the other way around.
  *
- * <p>A node has one lock for each of 16,384 slots, and each write takes a random one. A {@code ReentrantReadWriteLock}
- * consists of several objects, which are rarely in the processor's cache, and stores a reference to its owner, which
- * makes the garbage collector rescan the lock's memory. This lock is one object and stores only the owner's ID.
+ * <p>This class replaces {@code ReentrantReadWriteLock} for speed. A node has 16,384 slot locks, and each write takes a
+ * random lock, so a lock is rarely in the processor's cache.
+ *
+ * <p>A {@code ReentrantReadWriteLock} consists of several objects, and each object can cause a cache miss. It also
+ * stores a reference to its owner thread, which makes the garbage collector rescan the lock's memory. A
+ * {@code SlotLock} is a single object and stores only the owner's thread ID.
  */
 final class SlotLock extends AbstractQueuedSynchronizer {
     private static final long serialVersionUID = 1L;
 
-    /** The state counts the write holds in its upper 16 bits, and the read holds in its lower 16 bits. */
+    /**
+     * The amount that one acquisition of the write lock adds to the lock state. The upper 16 bits of the state count
+     * write acquisitions, and the lower 16 bits count read acquisitions.
+     */
     private static final int WRITE_HOLD = 1 << 16;
 
     /** The number of read holds that the current thread has on all slots. */
@@ -69,8 +75,9 @@ final class SlotLock extends AbstractQueuedSynchronizer {
     }
 
     /**
-     * A reader queues behind waiting threads, so that readers cannot starve a writer. A reader that already holds a
-     * read lock does not queue, because the writer may be waiting for that reader.
+     * Tries to acquire the read lock. A reader normally queues behind waiting threads, so that readers cannot starve a
+     * writer. A reader that already holds a read lock skips the queue. Queuing could cause a deadlock, because the
+     * waiting writer may be waiting for that reader.
      */
     @Override
     protected int tryAcquireShared(int earlierHolds) {

@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots of a store and the totals over these slots. Each {@link Slot} updates the totals when it changes. Clearing
- * a store replaces its table, so that all entries disappear at once. Thread-safe.
+ * The slots of a store, and counters that are summed over all these slots. Each {@link Slot} updates the counters
+ * whenever the slot changes. To clear a store, the whole table is replaced, so all entries disappear at once. This
+ * class is thread-safe.
  */
 final class SlotTable {
 
@@ -23,7 +24,10 @@ final class SlotTable {
     private final int firstSlot;
     private final AtomicReferenceArray<@Nullable Slot> slots;
 
-    /** The bucket of each slot that exists and has no dead entries. */
+    /**
+     * The bucket of each slot. The element is null if the slot does not exist, or if a range delete has left entries of
+     * the slot that are not freed yet.
+     */
     private final AtomicReferenceArray<@Nullable Bucket> liveBuckets;
 
     /**
@@ -31,7 +35,10 @@ final class SlotTable {
      */
     private final AtomicLongArray earliestExpiries;
 
-    /** One bit for each slot that has been set, so that a nearly empty table is searched quickly. */
+    /**
+     * A bitmap with one bit for each slot. The bit is set when the slot is added to the table. The bitmap makes the
+     * search of a nearly empty table fast.
+     */
     private final AtomicLongArray created;
 
     private volatile boolean hadExpiries;
@@ -46,7 +53,7 @@ final class SlotTable {
         this.groups = groups;
     }
 
-    /** Returns a slot, or null if nothing has been written to it or if it has moved to another table. */
+    /** Returns a slot. Returns null if the slot has never been written, or if the slot has moved to another table. */
     @Nullable
     Slot get(int slot) {
         return slots.get(slot - firstSlot);
@@ -59,13 +66,19 @@ final class SlotTable {
         liveBuckets.set(index, contents == null || contents.hasDeadEntries() ? null : contents.shared.bucket);
     }
 
-    /** Returns the bucket of a slot if all of the slot's entries in that bucket are live, and null otherwise. */
+    /**
+     * Returns the bucket of a slot for direct reads. Returns null if the slot does not exist, or if the bucket still
+     * holds entries of the slot that a range delete has removed.
+     */
     @Nullable
     Bucket liveBucket(int slot) {
         return liveBuckets.get(slot - firstSlot);
     }
 
-    /** Must be called when a slot gets its first dead entries or loses its last ones. */
+    /**
+     * Must be called whenever the result of {@link Slot#hasDeadEntries} changes. Dead entries are entries that a range
+     * delete has removed but that are not freed yet.
+     */
     void deadEntriesChanged(Slot slot) {
         set(slot.number, slot);
     }
@@ -80,7 +93,10 @@ final class SlotTable {
         }
     }
 
-    /** Returns the first slot, starting at {@code first}, that may exist, or {@link GroupCounts#NONE}. */
+    /**
+     * Returns the first slot that may exist, searching upwards from {@code first}. Returns {@link GroupCounts#NONE} if
+     * there is no such slot.
+     */
     int next(int first) {
         int index = first - firstSlot;
         for (int word = index / Long.SIZE; word < created.length(); word++) {
@@ -99,7 +115,10 @@ final class SlotTable {
         }
     }
 
-    /** Returns the first slot in a range that may hold a key expired by {@code nowMillis}, or {@code last + 1}. */
+    /**
+     * Returns the first slot in a range that may hold a key that has expired by {@code nowMillis}. Returns
+     * {@code last + 1} if there is no such slot.
+     */
     int nextWithExpired(int first, int last, long nowMillis) {
         for (int slot = first; hadExpiries && slot <= last; slot++) {
             long earliest = earliestExpiries.get(slot - firstSlot);

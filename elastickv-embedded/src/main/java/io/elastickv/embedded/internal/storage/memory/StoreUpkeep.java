@@ -9,14 +9,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The background work of a {@link MemoryStore}: freeing the slots that {@code clear} has discarded, sweeping the dead
- * entries of range deletes, and resizing buckets. Thread-safe.
+ * Does the background work of a {@link MemoryStore}. This class is thread-safe, and has three tasks:
+ *
+ * <ul>
+ *   <li>freeing the slots that {@code clear} has discarded;
+ *   <li>freeing the entries that range deletes have removed;
+ *   <li>resizing buckets.
+ * </ul>
  */
 final class StoreUpkeep {
 
     /**
-     * The pause after a step for which another thread had to wait. The locks are not fair, so without the pause the
-     * next step would take the lock again before a waiting event loop has woken up.
+     * How long background work pauses after a step that made another thread wait for a lock. The locks are not fair.
+     * Without the pause, the next step would take the lock again before the waiting event loop has woken up.
      */
     private static final long GIVE_WAY_NANOS = 500_000;
 
@@ -81,7 +86,8 @@ final class StoreUpkeep {
     /**
      * Does one small step, and returns false if there was nothing to do.
      *
-     * @param table returns the store's current table; slots that have left it are no longer swept here
+     * @param table returns the store's current slot table; this object no longer cleans up slots that have moved to
+     *     another table
      */
     boolean step(Supplier<SlotTable> table) {
         return step(discardedSlots, Slot::free, slot -> true)
@@ -89,9 +95,13 @@ final class StoreUpkeep {
                 || resizeBucket();
     }
 
-    /** Works on the first slot of a queue that no snapshot needs. {@code work} returns whether the slot is finished. */
+    /**
+     * Applies {@code work} to the first slot in the queue that no snapshot needs. {@code work} returns whether the work
+     * on the slot is finished.
+     */
     private boolean step(Queue<Slot> queue, Predicate<Slot> work, Predicate<Slot> isOurs) {
-        // A slot stays in the queue until it is finished, so that closing the store at any moment finds the slot.
+        // A slot stays in the queue until all work on the slot is done. If the store closes in the meantime, the
+        // closing code can still find the slot in the queue.
         for (int left = queue.size(); left > 0; left--) {
             Slot slot = queue.peek();
             if (slot == null) {
@@ -156,8 +166,9 @@ final class StoreUpkeep {
     }
 
     /**
-     * Frees the discarded slots because the store is closing. A snapshot that still needs such a slot fails at its next
-     * read. If another store still uses a slot's bucket, that store removes the slot's entries later.
+     * Frees the discarded slots when the store closes. If a snapshot still needs a discarded slot, the snapshot fails
+     * at its next read. If another store shares a discarded slot's bucket, that other store removes the slot's entries
+     * later.
      */
     void freeDiscarded() {
         for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
