@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that node a, which lost its directory and founded a new cluster that other nodes joined, abandons the new
- * cluster when node b returns.
+ * Tests that a node abandons a cluster that it founded by mistake. Node a loses its data directory and founds a new
+ * cluster, which other nodes join. When node b of the original cluster returns, node a must abandon the new cluster.
  */
 @Timeout(240)
 final class AbandonedClusterIT {

@@ -33,9 +33,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests a cluster with {@link Durability#MEMORY} in which all machines lose power and the nodes restart with
  * {@link Elastickv#acceptMemoryLoss()}.
  *
- * <p>Each disk holds the log as of the operating system's last write-back, which is older on some machines than on
- * others. Checkpoints are always synced, so a disk can hold checkpoints that are newer than its log. The simulation
- * tests the same scenario with many seeds.
+ * <p>After the power loss, each disk holds only the part of the log that the operating system had written back. That
+ * part is shorter on some machines than on others. Checkpoints are always synced, so a disk can hold a checkpoint that
+ * is newer than its log. The simulation tests the same scenario with many seeds.
  */
 @Tag("slow")
 class AllLostPowerIT {
@@ -136,7 +136,9 @@ class AllLostPowerIT {
     }
 
     /**
-     * Node A has all entries but cannot know that. Node C, which never returns, may have had entries that node B lost.
+     * Node B loses power and may have lost log entries. Node C never returns. Node A has all entries, but cannot be
+     * sure: B and C could have committed entries that A never received. The cluster therefore continues only when the
+     * operator tells it to go on without C.
      */
     @Test
     void theClusterCanBeLetGoOnWithoutOneThatIsLostWhenAnotherHasForgotten() throws IOException {
@@ -195,7 +197,10 @@ class AllLostPowerIT {
         }
     }
 
-    /** Simulates a write-back by copying the current state of the selected files to the member's disk. */
+    /**
+     * Simulates the operating system writing cached data to disk. Copies the current contents of the selected files to
+     * the member's simulated disk.
+     */
     private void writtenBack(int i, Predicate<Path> which) throws IOException {
         Path from = cluster.directoryOf(i);
         Path to = disks.resolve(Integer.toString(i));
@@ -233,8 +238,8 @@ class AllLostPowerIT {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            // A new boot ID simulates a reboot. The log then records that its groups may have lost acknowledged
-            // entries.
+            // A new boot ID simulates a reboot of the machine. After a reboot, the log records that its Raft groups may
+            // have lost acknowledged entries.
             NodeLog.open(NodeLogOptions.of(cluster.directoryOf(i).resolve("wal"), LocalCluster.nameOf(i))
                             .withDurability(io.elastickv.embedded.internal.raft.log.Durability.MEMORY)
                             .withBootId(() -> "after the power cut"))

@@ -39,7 +39,8 @@ final class BackpressureIT {
             store.put(KEY, b("v"));
             small.isolate(0);
             Bytes large = Bytes.copyOf(new byte[600_000]);
-            // Each round uses up both limits, so a later call is admitted only if the timeouts have released them.
+            // Each iteration exhausts both limits on pending calls: their number and their size. Later calls are
+            // admitted only if the calls that timed out have released their share of the limits.
             for (int round = 0; round < 3; round++) {
                 List<CompletableFuture<Long>> expiring = new ArrayList<>();
                 for (int i = 0; i < 50; i++) {
@@ -52,7 +53,8 @@ final class BackpressureIT {
                         .noneMatch(OverloadedException.class::isInstance);
             }
 
-            // These calls stay pending until the network is healed, however long it takes to start them.
+            // These calls cannot complete until the network is healed. So they are all pending together, even if the
+            // test is slow to start them.
             KeyValueStore patient = store.withTimeout(Duration.ofSeconds(60));
             List<CompletableFuture<Long>> calls = new ArrayList<>();
             calls.add(patient.async().put(b("large1"), large));

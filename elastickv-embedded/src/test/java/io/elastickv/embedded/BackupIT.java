@@ -86,8 +86,9 @@ class BackupIT {
     }
 
     /**
-     * Writes 1, 2, 3 and so on to a fixed sequence of keys. Each write starts after the previous write is acknowledged.
-     * In a consistent snapshot, the values therefore never increase along the sequence, and differ by at most one.
+     * Writes 1 to each key of a fixed sequence, then 2 to each key, and so on. Each write starts after the previous
+     * write is acknowledged. In a consistent snapshot, a later key in the sequence therefore never has a higher value
+     * than an earlier key. All values differ by at most one.
      */
     private static final class CausalChain implements AutoCloseable {
 
@@ -112,7 +113,10 @@ class BackupIT {
             }
         }
 
-        /** Waits until every key has been written again, which shows that no shard is left frozen. */
+        /**
+         * Waits until every key has been written again. The writes show that the backup has not left any shard blocked
+         * for writes.
+         */
         void awaitNextRound() {
             long round = acknowledged.get(0) + 1;
             await().atMost(LONG).until(() -> acknowledged.get(keys.size() - 1) >= round || end.isDone());
@@ -254,8 +258,9 @@ class BackupIT {
                 CompletableFuture<BackupInfo> export = CompletableFuture.supplyAsync(
                         () -> client.backups().exportTo(file, LONG), task -> new Thread(task, "export").start());
                 if (round > 0) {
-                    // Aims the crash at the middle of the transfer. The first iteration skips this wait, so its crash
-                    // comes before or during the cut that fixes the backup's contents.
+                    // Wait until the export is writing the file, so that the crash hits the middle of the transfer. The
+                    // first iteration does not wait. Its crash comes earlier, before the export has finished choosing
+                    // the state to back up.
                     while (!export.isDone() && !hasUnfinished()) {
                         Thread.onSpinWait();
                     }
@@ -368,7 +373,8 @@ class BackupIT {
 
             Path file = directory.resolve("never");
             try (CausalChain chain = new CausalChain(cluster.store(through), List.of(key))) {
-                // The export reports this failure only while it looks for leaders, before it freezes any shard.
+                // The export reports this failure only while it is still looking for the shard leaders. At that stage,
+                // the export has not paused the writes of any shard.
                 assertThatThrownBy(() -> cluster.node(through).backups().exportTo(file, Duration.ofSeconds(3)))
                         .isInstanceOf(UnavailableException.class)
                         .hasMessageContaining("not every shard has a leader with a majority")

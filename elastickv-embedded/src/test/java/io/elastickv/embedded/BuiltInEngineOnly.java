@@ -6,7 +6,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/** Skips a test when its class runs against another {@link TestEngine} than the default engine. */
+/**
+ * Marks a test that runs only with the default replication engine. The test is skipped if its class runs against a
+ * different {@link TestEngine}.
+ */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @EnabledIf(value = "io.elastickv.embedded.TestEngine#isBuiltIn", disabledReason = "needs the default engine")

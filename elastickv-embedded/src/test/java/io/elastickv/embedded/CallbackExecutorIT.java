@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests that futures complete however the application's executor behaves, and never on a thread where a callback would
- * block the node.
+ * Tests that futures complete regardless of how the application's executor behaves. Also tests that a future never
+ * completes on a thread where a callback could block the node.
  */
 @Timeout(60)
 class CallbackExecutorIT {
@@ -48,8 +48,9 @@ class CallbackExecutorIT {
     }
 
     /**
-     * Uses a pool that blocks the submitting thread when its queue is full, which is a common form of backpressure. The
-     * pool's running task in turn waits for the node.
+     * Tests that the node does not deadlock with the application's thread pool. When the pool's queue is full, the pool
+     * blocks the submitting thread, which is a common form of backpressure. Meanwhile, the task that runs in the pool
+     * waits for the node.
      */
     @Test
     void theNodeGoesOnWhileTheExecutorMakesItWait() throws Exception {

@@ -113,7 +113,8 @@ final class CatchUpIT {
                 .shards(1)
                 .requestTimeout(PATIENCE)
                 .checkpoints(checkpointBytes, 8 * checkpointBytes)
-                // Heartbeats are due every 300 ms, so even a busy machine reads more often than that.
+                // With this timeout, a heartbeat is due every 300 ms. Even on a busy machine, the test's reads come
+                // more often than heartbeats.
                 .electionTimeout(Duration.ofSeconds(3))
                 .start();
     }
@@ -145,7 +146,7 @@ final class CatchUpIT {
                 node.store().get(Bytes.utf8("absent"));
                 reads.incrementAndGet();
             } catch (ElastickvException e) {
-                // The test only needs the load. The node refuses reads while it closes.
+                // Ignore the failure: the node refuses reads while it closes, and the reads serve only to create load.
             }
             LockSupport.parkNanos(2_000_000);
         }

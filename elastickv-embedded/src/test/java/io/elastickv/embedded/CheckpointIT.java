@@ -42,8 +42,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests checkpoints in a real cluster: the limit they put on the log, recovery after failures, and catch-up of a
- * replica that was down for too long.
+ * Tests three things about checkpoints in a real cluster:
+ *
+ * <ul>
+ *   <li>checkpoints limit the size of the log;
+ *   <li>a node recovers after failures;
+ *   <li>a replica catches up after it was down for too long to use the log.
+ * </ul>
  */
 @Timeout(180)
 class CheckpointIT {
@@ -280,7 +285,7 @@ class CheckpointIT {
             assertThat(counts(cluster.node(present)).snapshotsServed()
                             + counts(cluster.node((away + 2) % 3)).snapshotsServed())
                     .isPositive();
-            // The returned node is a full member again, so it forms a majority with one other node.
+            // The node that came back is a full member again, so this node and one other node form a majority.
             cluster.stop(present);
             cluster.store(away).put(key(0), Bytes.utf8("after"));
         }
@@ -369,7 +374,7 @@ class CheckpointIT {
             awaitAgreement(cluster, expected);
             cluster.stop(2);
             List<Path> manifests = checkpointFiles(cluster, 2, name -> name.endsWith(".manifest"));
-            // The stop may interrupt a checkpoint that has written its manifest but has not deleted the oldest one.
+            // The node may stop after writing a new checkpoint's manifest, but before deleting the oldest checkpoint.
             assertThat(manifests).hasSizeBetween(2, 3);
             flip(manifests.get(manifests.size() - 1));
             cluster.restart(2);
@@ -386,7 +391,8 @@ class CheckpointIT {
         SplittableRandom random = new SplittableRandom(5);
         Map<Bytes, Bytes> expected = new HashMap<>();
         try (LocalCluster cluster = small(3, 1).startAndAwaitReady()) {
-            // These values are too small to cause a checkpoint, so every later checkpoint contains all keys.
+            // These small values do not trigger a checkpoint. So every checkpoint that is written later contains all
+            // the keys.
             fill(
                     cluster.store(0),
                     random,
@@ -399,9 +405,9 @@ class CheckpointIT {
             cluster.stop(2);
             checkpointFiles(cluster, 2, name -> name.endsWith(".bucket")).forEach(CheckpointIT::flip);
             cluster.restart(2);
-            // The node has no state yet, so even a read that accepts any staleness must go to another node. After the
-            // snapshot arrives, a read may return an older value until the rest of the log is applied, but must always
-            // find the key.
+            // Until the snapshot arrives, the node has no data, so it must forward every read, even a read that accepts
+            // stale data. After the snapshot arrives, a read may return an old value until the rest of the log is
+            // applied. In both phases, the read must find the key.
             agreed.forEach((key, newest) -> {
                 VersionedValue read = cluster.store(2)
                         .get(key, ReadConsistency.local())
@@ -416,7 +422,8 @@ class CheckpointIT {
                     .until(() -> counts(cluster.node(2)).snapshotsInstalled() > 0);
             awaitAgreement(cluster, expected);
             cluster.awaitReady();
-            // A received snapshot is as durable as a local checkpoint, so the node restarts without another snapshot.
+            // A snapshot received from another node is stored as durably as a local checkpoint. After a restart, the
+            // node therefore does not need to fetch a snapshot again.
             cluster.stop(2);
             cluster.restart(2);
             awaitAgreement(cluster, expected);

@@ -37,7 +37,7 @@ final class ClockIT {
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
                 assertThat(cluster.store(slower).get(KEY)).isPresent();
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMillis(150)));
-                // Reads through a node whose own clock still gives the key more than an hour to live.
+                // Read through a node on whose own clock the key does not expire for more than an hour.
                 Awaitility.await()
                         .pollInterval(Duration.ofMillis(5))
                         .until(() -> cluster.store(slower).get(KEY).isEmpty());
@@ -61,7 +61,8 @@ final class ClockIT {
     }
 
     /**
-     * The faulty clock is either the leader's clock or, because the nodes share a location, the clock of every node.
+     * Tests that a brief clock error does not expire keys early. In one case, only the leader's clock is wrong. In the
+     * other case, the clocks of all nodes are wrong, as can happen to nodes in the same location.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
@@ -97,12 +98,13 @@ final class ClockIT {
     void locksAndTransactionsDoNotMindALeaderOrCallerWithAWrongClock(int hours) throws InterruptedException {
         List<Bytes> keys = List.of(Bytes.utf8("{a}"), Bytes.utf8("{b}")); // One key in each shard.
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
-            // The clock is wrong from the node's start, because a running node does not immediately trust a clock jump.
+            // Make the clock wrong before the node starts. A node that is already running would not trust a clock jump
+            // immediately.
             cluster.stop(0);
             cluster.setClockOffset(0, Duration.ofHours(hours));
             cluster.restart(0);
             cluster.awaitReady();
-            // The long lease survives a stall, but is still shorter than the error of the clock.
+            // The lease is long enough not to expire if the test machine stalls, but shorter than the clock error.
             Coordination holder = cluster.node(1).coordination();
             Grant first = holder.withLease(Duration.ofMinutes(10)).mutex("job").acquire();
             Grant brief = holder.withLease(Duration.ofSeconds(5)).mutex("brief").acquire();

@@ -30,7 +30,8 @@ final class CommitAdmissionIT {
                 .customize((i, builder) -> builder.maxClusterVersion(version).maxPendingOperations(2))
                 .startAndAwaitReady()) {
             KeyValueStore store = cluster.store(0);
-            // Only two calls may wait for the activation of the cluster version, so one call waits for it first.
+            // At most two calls may be pending, so the eight callers below cannot all wait for the cluster version to
+            // be activated. Wait for the activation with a single call first.
             await().atMost(PATIENCE)
                     .until(() -> cluster.node(0).admin().upgradeStatus(PATIENCE).activeVersion() == version);
             assertThat(store.snapshot(keysOf(0).subList(0, 2))).isEmpty();

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests heartbeats, the resolver and the closing of a node with transactions that are held up at a chosen step. */
+/**
+ * Holds up transactions at a chosen step of their commit, in order to test three things: transaction heartbeats, the
+ * resolver that finishes abandoned transactions, and the closing of a node.
+ */
 final class CommitProtocolIT extends ServicesFixture {
     private final AtomicInteger numbers = new AtomicInteger();
 
@@ -56,7 +59,8 @@ final class CommitProtocolIT extends ServicesFixture {
 
         long before = client.callMetrics().operations();
         transact(client, keys, new AtomicInteger()).join();
-        // The factor of ten allows for heartbeats, which a slow machine may need.
+        // The limit is ten times the expected number of operations, because on a slow machine the transaction also
+        // sends heartbeats.
         assertThat(client.callMetrics().operations() - before).isLessThan(2 * shards * 10);
         assertThat(client.store().snapshot(keys)).hasSize(1_000);
     }
@@ -136,7 +140,8 @@ final class CommitProtocolIT extends ServicesFixture {
         CompletableFuture<Boolean> commit;
         TransactionId obstacle;
         try (ElastickvNode leaving = cluster.startClient("leaving")) {
-            // A node that does not know the shards yet would send the whole transaction to the primary slot first.
+            // The node must know the shards before the transaction starts. Otherwise, the node would first send the
+            // whole transaction to the transaction's primary slot.
             assertThat(leaving.store().snapshot(List.of(primary, prepared))).isEmpty();
             obstacle = prepare(primary, primary);
             commit = transact(leaving, List.of(primary, prepared), new AtomicInteger());
@@ -209,7 +214,10 @@ final class CommitProtocolIT extends ServicesFixture {
                 .orElseThrow();
     }
 
-    /** Prepares a write without a coordinator. The transaction is the youngest, so other transactions wait for it. */
+    /**
+     * Prepares a write for a transaction that has no coordinator. This transaction is younger than all others, which
+     * makes other transactions wait for it.
+     */
     private TransactionId prepare(Bytes primary, Bytes key) {
         return prepare(primary, List.of(put(key)));
     }

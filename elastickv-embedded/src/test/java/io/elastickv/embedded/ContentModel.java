@@ -12,8 +12,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Writes a few hundred keys of different kinds, tracks the expected contents, and compares them with the store. Only
- * one thread may write at a time. A failed write is an error, so the expected contents are always known.
+ * Writes a few hundred keys of different kinds, tracks the expected contents, and compares the expected contents with
+ * the store. Any failed write fails the test, so the expected contents are always known exactly. Only one thread may
+ * write at a time.
  */
 final class ContentModel {
 

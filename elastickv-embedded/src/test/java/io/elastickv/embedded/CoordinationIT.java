@@ -60,7 +60,8 @@ final class CoordinationIT extends ServicesFixture {
         Grant two = permits.acquire(2);
         permits.tryAcquire(Duration.ZERO).orElseThrow().close();
         assertThat(permits.tryAcquire(2, Duration.ofMillis(50))).isEmpty();
-        // A call that gives up leaves the queue, but may return before a slow shard has confirmed that.
+        // A call that gives up removes itself from the wait queue. If the shard is slow, the call may return before the
+        // shard has confirmed the removal.
         permits.tryAcquire(PATIENCE).orElseThrow().close();
         CompletableFuture<Grant> three = inThread(() -> permits.acquire(3));
         await().until(() -> {

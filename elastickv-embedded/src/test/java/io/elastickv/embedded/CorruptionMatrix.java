@@ -34,9 +34,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Corrupts the files of one stopped member (the victim) and restarts the member, with one corruption per run. The
- * member may repair the files, refuse to start with a helpful message, or not notice the corruption. The member must
- * never return a wrong result.
+ * Corrupts the files of one stopped member, called the victim, and restarts that member. Each run applies one
+ * corruption. The victim must never return a wrong result, but may do any of the following:
+ *
+ * <ul>
+ *   <li>repair the files;
+ *   <li>refuse to start, with a helpful message;
+ *   <li>not notice the corruption.
+ * </ul>
  *
  * <p>After each run, the member's local contents must equal the written data. If the member refuses to start, the
  * original file is restored, so that the next run begins with a healthy cluster.
@@ -49,7 +54,10 @@ final class CorruptionMatrix implements AutoCloseable {
     private static final long CHECKPOINT_BYTES = 32 << 10;
     private static final long SEGMENT_BYTES = 128 << 10;
 
-    /** Restricts the runs, for debugging, to the rows of the outcome table whose names contain this pattern. */
+    /**
+     * A filter for debugging. The test runs only the corruptions whose name in the printed table of outcomes contains
+     * this pattern.
+     */
     private static final Pattern ONLY = Pattern.compile(System.getProperty("elastickv.corruption.only", ""));
 
     /** Words that tell an operator what to do. */
@@ -63,8 +71,8 @@ final class CorruptionMatrix implements AutoCloseable {
                     + "|ignoring|overwritten|removed|incomplete|rebuil[dt]|fetch|lost|snapshot");
 
     /**
-     * Matches a log line showing that other nodes supplied missing data: a snapshot, or entries truncated from the end
-     * of the log.
+     * Matches a log line showing that the node fetched missing data from other nodes. The data is either a snapshot or
+     * entries that were missing from the end of the log.
      */
     private static final Pattern MENTIONS_PEERS = Pattern.compile("fetched|rebuil[dt]|torn|cut off");
 
@@ -152,7 +160,8 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Returns the region that has been chosen least often. Truncations and deletions are counted per file type instead.
+     * Returns the file region that has been corrupted least often so far. For truncations and deletions, the count is
+     * kept per file type instead of per region.
      */
     private FileRegion choose(Damage.Kind kind) {
         Map<String, List<FileRegion>> choices = new TreeMap<>();
@@ -176,8 +185,8 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Returns the minimum number of times that a region has received this kind of corruption. The result is meaningful
-     * once every region has been chosen.
+     * Returns how often the least-used file region has received this kind of corruption. The result is meaningful only
+     * after every region has been corrupted at least once.
      */
     int rounds(Damage.Kind kind) {
         return inflicted.entrySet().stream()
@@ -188,8 +197,11 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Stops the victim and leaves its files as SIGKILL would, without the data that the log writes when closing. The
-     * victim is isolated first, so that it cannot acknowledge anything after its files are copied.
+     * Stops the member under test, and leaves its files as they would be after SIGKILL. The files therefore lack the
+     * data that the log writes during a clean shutdown.
+     *
+     * <p>The method copies the files of the running member. The member is first cut off from the network, so that it
+     * cannot acknowledge a write that the copy lacks.
      */
     private void endAsIfKilled() {
         cluster.isolate(VICTIM);
@@ -239,7 +251,10 @@ final class CorruptionMatrix implements AutoCloseable {
                 : messages.isEmpty() ? Outcome.NO_EFFECT : Outcome.REPAIRED_ALONE;
     }
 
-    /** Starts the victim. Returns the reason why the victim does not serve requests, or null if it does. */
+    /**
+     * Starts the member whose files were corrupted. Returns null if the member serves requests. Otherwise, returns the
+     * reason why it does not.
+     */
     private @Nullable String tryStart() {
         try {
             cluster.restart(VICTIM);
@@ -255,7 +270,7 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     private static boolean helps(Damage damage, String message) {
-        // If a file is missing, the node can name only the directory.
+        // If a file is missing, the node's error message can name only the directory, not the file.
         Path file = damage.file();
         boolean names = message.contains(file.getFileName().toString())
                 || message.contains(file.getParent().toString());
@@ -296,7 +311,7 @@ final class CorruptionMatrix implements AutoCloseable {
                         .as("%s, %s: what the member has itself", damage, outcome)
                         .isEmpty());
         if (random.nextInt(4) == 0) {
-            // Checks for extra keys too. Only a leader reports the number of keys.
+            // Also check that there are no extra keys. Only a leader reports the number of keys.
             for (int shard = 0; shard < SHARDS; shard++) {
                 cluster.node(0).admin().transferLeadership(shard, LocalCluster.nameOf(VICTIM), Duration.ofSeconds(10));
             }

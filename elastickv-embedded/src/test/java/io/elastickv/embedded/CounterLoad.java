@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Runs threads that increment a few counters through all running members. Each thread uses one member for as long as
- * that member runs. Counts the increments that were acknowledged, were rejected, or have an unknown outcome.
+ * Runs threads that increment a few counters through all running members. Each thread keeps using one member until that
+ * member stops. The load counts the increments by outcome: acknowledged, rejected or unknown.
  */
 final class CounterLoad implements AutoCloseable {
 
@@ -106,8 +106,8 @@ final class CounterLoad implements AutoCloseable {
     }
 
     /**
-     * Stops the load, and checks that each counter includes all acknowledged increments and no more increments than can
-     * have been applied.
+     * Stops the load and checks each counter. The counter must include every acknowledged increment. The counter must
+     * not exceed the number of increments that may have been applied.
      */
     void stopAndVerify(String context) {
         close();

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests transactions with declared keys in one slot, which the Redis adapter needs in all cluster versions. */
+/**
+ * Tests transactions that declare their keys in advance, with all keys in one slot. The Redis adapter needs these
+ * transactions to work in every cluster version.
+ */
 @Timeout(180)
 class DeclaredKeysBeforeUpgradeIT {
 
@@ -69,7 +72,8 @@ class DeclaredKeysBeforeUpgradeIT {
             if (runs.incrementAndGet() == 1) {
                 store.put(keys.get(0), Bytes.copyOf(new byte[LENGTH + 1]));
             }
-            // The first run must end here, because the value no longer belongs to the metadata.
+            // In the first attempt, the value was overwritten after the transaction read its length. This read must
+            // abort the attempt, because the value no longer matches that length.
             lengths.add(transaction.get(keys.get(0)).orElseThrow().length());
             lengths.add(length);
             keys.forEach(transaction::delete);

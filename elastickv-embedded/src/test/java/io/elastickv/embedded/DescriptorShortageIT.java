@@ -100,7 +100,8 @@ final class DescriptorShortageIT {
             } catch (UnavailableException e) {
                 // The split may or may not be reported as complete before the node has recorded its new replica.
             }
-            // A wait for the replica list or for the version file blocks the node's control thread.
+            // Wait until the node reports that it cannot write its replica list or its version file. The node's control
+            // thread is blocked while it waits to write that file.
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(member.output()).contains(".tmp and refuses writes"));
             assertFillsUp(store);
@@ -118,7 +119,10 @@ final class DescriptorShortageIT {
                 .hasMessageContaining("is full");
     }
 
-    /** Runs the code once, because loading a test class from a directory needs a descriptor too. */
+    /**
+     * Runs the test code once before the file descriptors run out. Later, the test classes could not be loaded, because
+     * loading a class from a directory needs a descriptor.
+     */
     private void warmUp(KeyValueStore store, ProcessMember member) {
         for (int i = 0; i < 60; i++) {
             write(store);
@@ -139,7 +143,7 @@ final class DescriptorShortageIT {
             try {
                 write(store.withTimeout(Duration.ofSeconds(1)));
             } catch (ElastickvException e) {
-                // The write that meets the shortage first may end with an unknown outcome.
+                // The first write that runs into the shortage of file descriptors may end with an unknown outcome.
             }
             assertThat(member.ask(INCREMENT).join()).contains("OverloadedException", "no free file descriptors");
         });

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a node refuses to start on an unusable directory, with a message that gives the path and the remedy, and
- * that the directory is usable again afterwards.
+ * Tests that a node refuses to start on an unusable data directory. The error message must name the path and say how to
+ * fix the problem. The failed start must not prevent later use of the directory.
  */
 final class DirectoryIT {
 

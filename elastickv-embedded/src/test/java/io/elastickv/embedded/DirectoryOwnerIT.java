@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that only one node at a time writes to a directory, whatever the application does in its process or with the
- * files.
+ * Tests that only one node at a time writes to a data directory. The rule must hold regardless of what the application
+ * does in its process or with the directory's files.
  */
 @Tag("slow")
 final class DirectoryOwnerIT {
@@ -99,7 +99,8 @@ final class DirectoryOwnerIT {
     }
 
     /**
-     * The operating system releases a process's locks on a file as soon as any code in that process closes the file.
+     * Tests what happens when the application copies the node's files. When any code in a process closes a file, the
+     * operating system releases all of that process's locks on the file. Copying therefore releases the node's lock.
      */
     @Test
     void ofTwoWritersOneStopsAfterTheFilesWereCopied() throws Exception {

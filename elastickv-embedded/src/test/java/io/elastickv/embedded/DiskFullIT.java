@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests full disks, using small in-memory file systems. Only root may mount them, so the tests are skipped with a
- * message for other users.
+ * Tests full disks, using small in-memory file systems. Only root may mount file systems, so for other users the tests
+ * are skipped with a message.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class DiskFullIT {
@@ -85,7 +85,7 @@ final class DiskFullIT {
             for (int i = 0; i < 20; i++) {
                 cluster.store(2).put(Bytes.utf8("k" + written++), FILLER);
             }
-            // The node must be reported as down, or its replicas would never be replaced.
+            // The node must be reported as down. Otherwise, the cluster would never replace the node's replicas.
             Awaitility.await("the others miss it")
                     .atMost(Duration.ofSeconds(20))
                     .until(() -> cluster.node(2).cluster().nodes().stream()
@@ -122,7 +122,7 @@ final class DiskFullIT {
             for (int i = 0; i < 400 && !refused; i++) {
                 Bytes key = Bytes.utf8("k" + i);
                 try {
-                    // The first puts fit on the disks, and must not be mistaken for refusals if they are slow.
+                    // The first puts still fit on the disks. The test must not mistake a slow put for a refused put.
                     Duration timeout = Duration.ofSeconds(i <= 20 ? 30 : 2);
                     cluster.store(i % 3).withTimeout(timeout).put(key, FILLER);
                     acknowledged.add(key);
@@ -169,7 +169,8 @@ final class DiskFullIT {
     private Path fill(int member, long left) throws IOException {
         Path root = directory.resolve(LocalCluster.nameOf(member));
         Path filler = directory.resolve(LocalCluster.nameOf(member)).resolve("filler");
-        // Writes in small steps because the node may be writing too. The node, not the test, must run out of space.
+        // Fill the disk in small steps, because the node may be writing at the same time. The node's write must be the
+        // one that runs out of space, not this write.
         try (OutputStream out = Files.newOutputStream(filler, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             long free;
             while ((free = Files.getFileStore(root).getUsableSpace()) > left) {

@@ -22,7 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that a node releases the disk space of data that is gone, although nothing is written afterwards. */
+/** Tests that a node releases the disk space of deleted data, even if no further writes follow the deletion. */
 @Timeout(240)
 class DiskSpaceIT {
 
@@ -31,7 +31,10 @@ class DiskSpaceIT {
     private static final Bytes LARGE = Bytes.copyOf(new byte[20_000]);
     private static final Bytes SMALL = Bytes.utf8("small");
 
-    /** The 768 KiB of log that a node leaves alone with these settings, plus small checkpoints. */
+    /**
+     * The expected disk usage of a node without data. With this test's settings, the node keeps 768 KiB of log. Small
+     * checkpoints account for the rest.
+     */
     private static final long EMPTY_BYTES = 850 << 10;
 
     private static LocalCluster start(int nodes, int shards) {
@@ -44,7 +47,7 @@ class DiskSpaceIT {
     }
 
     private static List<Bytes> keysOf(LocalCluster cluster, int shard) {
-        // If the engine has only one shard, each number still gets keys of its own.
+        // If the engine has only one shard, each value of "shard" still gets a separate set of keys.
         return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(i -> Bytes.utf8("key-" + shard + "-" + i))
                 .filter(key -> !cluster.isElastic() || cluster.shardOf(key) == shard)
@@ -127,7 +130,8 @@ class DiskSpaceIT {
             store.clear();
             keys.forEach(key -> store.put(key, SMALL));
             awaitSmall(cluster, 0);
-            // Routine checkpoints may share files, and may have made the directory small before the reclaiming begins.
+            // A small directory does not prove that the node has reclaimed space: routine checkpoints that share files
+            // can also make it small. So wait until the checkpoints share no files.
             File directory = cluster.directoryOf(0).resolve("checkpoints/0").toFile();
             Awaitility.await()
                     .atMost(PATIENCE)

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Works like {@link ProcessChaosIT}, but with five processes whose shards continuously split, merge and move. The
- * catalog leader is also killed and paused during those operations.
+ * Works like {@link ProcessChaosIT}, but with five processes whose shards continuously split, merge and move. During
+ * those operations, the test also kills and pauses the leader of the catalog, which is the Raft group that stores the
+ * cluster's layout.
  */
 final class ElasticChaosIT {
 

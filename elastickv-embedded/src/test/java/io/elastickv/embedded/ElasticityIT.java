@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the cluster, under load, automatically handles nodes that join, leave or fail, and splits and merges
- * shards.
+ * Tests that a cluster under load adapts automatically. The cluster must handle joining, leaving and failing nodes, and
+ * must split and merge shards.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class ElasticityIT {
@@ -331,7 +331,10 @@ final class ElasticityIT {
         }
     }
 
-    /** A shard that was merged into another shard must not count as a replica that the leaving node still holds. */
+    /**
+     * After shard B has been merged into shard A, B no longer exists. A node that is leaving must not be treated as if
+     * it still held a replica of B.
+     */
     @Test
     void aNodeLeavesAfterAMerge() {
         try (LocalCluster cluster = elastic(4, 4).startAndAwaitReady()) {

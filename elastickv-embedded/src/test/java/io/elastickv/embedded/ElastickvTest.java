@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the builder rejects invalid settings before it starts anything, with a message that names the setting and
- * its value.
+ * Tests that the builder rejects invalid settings before starting anything. The error message must name the setting and
+ * the invalid value.
  */
 class ElastickvTest {
 
@@ -75,7 +75,9 @@ class ElastickvTest {
     }
 
     /**
-     * Asserts that the settings are valid. Makes the setting that is validated last invalid, so that no node starts.
+     * Asserts that the builder's settings are valid, without starting a node. The method makes the election timeout
+     * invalid, because that setting is validated last. If the error is about the election timeout, all other settings
+     * have passed.
      */
     private void assertAccepted(Elastickv builder) {
         assertRefused(builder.electionTimeout(Duration.ofMillis(1)), "electionTimeout = PT0.001S");

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A bounded map evicts its oldest entries, however its keys are distributed over slots and shards. */
+/**
+ * Tests that a map with a maximum size evicts the oldest entries. The result must not depend on how the keys are
+ * distributed over slots and shards.
+ */
 class EvictionOrderIT {
     private static LocalCluster cluster;
 

@@ -59,7 +59,7 @@ final class ExecutorIT extends ServicesFixture {
         }
     }
 
-    /** Starts a call on the key that blocks all later calls on the key until the returned latch is opened. */
+    /** Starts a call that occupies the key. All later calls on the key wait until the test opens the returned latch. */
     private CountDownLatch occupy(KeyValueStore store, Bytes key) {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch proceed = new CountDownLatch(1);
@@ -169,7 +169,8 @@ final class ExecutorIT extends ServicesFixture {
         CompletableFuture<Boolean> started = new CompletableFuture<>();
         CountDownLatch proceed = new CountDownLatch(1);
         try {
-            // On a stalled machine, the short timeout can end a call before its body starts.
+            // Retry, because on a stalled machine the short timeout can end a call before the transaction's code has
+            // started.
             await().atMost(PATIENCE).until(() -> {
                 CompletableFuture<Boolean> call = hurried.async().transact(List.of(b("{hung}1")), transaction -> {
                     started.complete(true);
@@ -238,7 +239,8 @@ final class ExecutorIT extends ServicesFixture {
         // The leader commits with the third node, but its answer never reaches the caller.
         cluster.cutOneWay(leader, caller);
         proceed.countDown();
-        // If the commit is slow, the caller repeats the call early, and a later run may be the one that takes effect.
+        // If the commit is slow, the caller repeats the call without waiting for the result. The run that takes effect
+        // may then be a later run instead of the first.
         Bytes committed = await().atMost(PATIENCE)
                 .until(() -> cluster.store(witness).get(key), Optional::isPresent)
                 .orElseThrow()

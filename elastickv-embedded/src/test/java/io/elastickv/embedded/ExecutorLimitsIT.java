@@ -35,7 +35,8 @@ final class ExecutorLimitsIT extends ServicesFixture {
 
     @Test
     void aReadOnlyCallSeesAWriteThatEndedWhileTheCallBeforeItWasRunning() {
-        // A batch takes further calls only in its first milliseconds, so one round might miss the defect.
+        // Repeat the test, because one try might miss the defect. The second call can join the first call's batch only
+        // during the batch's first milliseconds.
         for (int round = 0; round < 20; round++) {
             Bytes key = b("late" + round);
             CompletableFuture<String> late = node.store().transact(List.of(key), transaction -> {
@@ -137,7 +138,8 @@ final class ExecutorLimitsIT extends ServicesFixture {
                     .toList()
                     .forEach(CompletableFuture::join);
         }
-        // The sizes are reported periodically, so a value must last before it counts.
+        // Sizes are reported only periodically, so one reading may be stale. Require the size to stay in the range for
+        // a while.
         await().atMost(PATIENCE)
                 .during(Duration.ofSeconds(2))
                 .untilAsserted(() -> assertThat(storedBytes()).isBetween(7L << 20, 10L << 20));

@@ -12,8 +12,8 @@ final class Failures {
     private Failures() {}
 
     /**
-     * Waits for the future and returns its exception, or null if it succeeded. Fails if the future does not complete in
-     * time.
+     * Waits for the future and returns the future's exception, or null if the future succeeded. The test fails if the
+     * future does not complete in time.
      */
     static @Nullable Throwable of(Future<?> future) {
         try {

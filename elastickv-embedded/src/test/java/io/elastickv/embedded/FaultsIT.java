@@ -168,7 +168,8 @@ final class FaultsIT {
 
         cluster.heal();
         if (!TestEngine.isBuiltIn() && Failures.of(write) instanceof OutcomeUnknownException) {
-            // The old leader may have sent a retry to another node, which JGroups retransmits after the partition.
+            // The old leader may have sent a retry to another node during the partition. JGroups retransmits that retry
+            // once the partition has healed.
             assertThat(read(cluster.store(leader), KEY)).isIn("new", "lost");
         } else {
             assertThat(read(cluster.store(leader), KEY)).isEqualTo("new");

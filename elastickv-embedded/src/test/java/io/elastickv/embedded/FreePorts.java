@@ -13,10 +13,11 @@ import java.util.Set;
 /**
  * Chooses unused ports on the loopback interface.
  *
- * <p>The ports are below the ephemeral range, so an outgoing connection cannot take a port between its selection and
- * its use. Each test process of a build has its own range, selected by the process number in the system property
- * {@code test.fork}. Ports are chosen at random, so concurrent builds rarely collide, and a process never returns a
- * port twice. A collision is still possible, so callers should retry with other ports.
+ * <p>The ports lie below the ephemeral range, so no outgoing connection can take a port before the test uses it. Each
+ * test process of a build has its own port range, which the system property {@code test.fork} selects.
+ *
+ * <p>A process never returns the same port twice. Ports are chosen at random, so concurrent builds rarely pick the same
+ * port. A collision is still possible, so callers should retry with other ports.
  */
 public final class FreePorts {
 

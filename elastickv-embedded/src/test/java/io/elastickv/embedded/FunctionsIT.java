@@ -157,7 +157,8 @@ final class FunctionsIT extends ServicesFixture {
                 entry.set(b(entry.value().orElse(b("")).toUtf8() + "x"));
                 return argument;
             });
-            // The first write to a shard opens a session, which must not count against the short timeout.
+            // The first write to a shard also opens a client session. The time for opening the session must not count
+            // against the short timeout.
             caller.store().withTimeout(PATIENCE).delete(b("slow"));
             long beganNanos = System.nanoTime();
             List<CompletableFuture<Class<?>>> calls = IntStream.range(0, 300)

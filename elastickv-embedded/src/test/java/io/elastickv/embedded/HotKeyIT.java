@@ -27,8 +27,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a single key that receives 90 % of the reads of a client without replicas. The shard must not split. Instead,
- * its replicas must share the reads.
+ * Tests a hot key that receives 90 % of a client's reads. The client holds no replicas. The key's shard must not split.
+ * Instead, the reads must be spread over the shard's replicas.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class HotKeyIT {

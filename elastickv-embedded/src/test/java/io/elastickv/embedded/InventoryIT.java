@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the lists of maps, watches and memory, as a storageless node such as the command-line tool sees them. */
+/**
+ * Tests how a cluster lists its maps, its watches and its memory use. The test reads the lists through a node without
+ * storage, as the command-line tool does.
+ */
 @Timeout(180)
 class InventoryIT {
 

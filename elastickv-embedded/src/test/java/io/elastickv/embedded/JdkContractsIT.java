@@ -108,7 +108,8 @@ final class JdkContractsIT {
     }
 
     /**
-     * Checks rule 3.13. The TCK's version of this test gives the garbage collector only 100 ms to report the result.
+     * Checks rule 3.13 of Reactive Streams: a publisher must drop its reference to a subscriber that has cancelled.
+     * This test replaces the TCK's test, which gives the garbage collector only 100 ms to report the result.
      */
     @Test
     void aCancelledWatchDropsItsSubscriber() throws InterruptedException {

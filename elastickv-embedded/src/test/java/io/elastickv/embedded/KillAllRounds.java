@@ -22,8 +22,8 @@ import java.util.Random;
  * @param storage the members' storage engine
  * @param heap the maximum heap size of a member
  * @param loadNanos the minimum time for which the load runs between two kills
- * @param checkpointBytes the log size that triggers a checkpoint, so that kills also interrupt checkpoints; 0 for the
- *     default
+ * @param checkpointBytes the log size that triggers a checkpoint, or 0 for the default; a small size lets the kills
+ *     also interrupt checkpoints
  */
 public record KillAllRounds(
         int entries, int rounds, StorageEngine storage, String heap, long loadNanos, long checkpointBytes) {

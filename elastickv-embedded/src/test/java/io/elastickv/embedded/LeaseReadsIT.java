@@ -35,7 +35,7 @@ class LeaseReadsIT {
                 oneShard().customize((node, builder) -> builder.leaseReads()).startAndAwaitReady()) {
             cluster.store(0).put(KEY, Bytes.utf8("value"));
             boolean alone = false;
-            // Retries, because the leader lease expires before the test can observe it if the test thread stalls.
+            // Retry, because if the test thread stalls, the leader lease expires before the test can observe the lease.
             for (int attempt = 0; attempt < 10 && !alone; attempt++) {
                 cluster.heal();
                 int leader = cluster.awaitLeaderOf(KEY);

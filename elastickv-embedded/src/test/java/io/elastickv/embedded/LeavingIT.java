@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests closing a node while other nodes send requests to the shards that it leads. */
+/** Tests closing a node that leads shards while other nodes are sending requests to those shards. */
 @Tag("slow")
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 class LeavingIT {
@@ -37,7 +37,7 @@ class LeavingIT {
     /** Long enough that a busy machine does not cause an election. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Writes until it is closed. Closing throws an exception if a write has failed. */
+    /** Keeps writing until {@code close} is called. {@code close} throws an exception if any write has failed. */
     private static final class Callers implements AutoCloseable {
 
         private final AtomicBoolean over = new AtomicBoolean();
@@ -113,7 +113,8 @@ class LeavingIT {
             cluster.stop(2);
             callers.awaitSome();
 
-            // The node has seen the terms of its successors, so the successors took over while the node was running.
+            // The closed node has seen a later term in each shard that it led. So the new leaders took over before the
+            // node stopped.
             assertThat(ledInTerm)
                     .isNotEmpty()
                     .allSatisfy((host, term) ->

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Loads the library's classes in advance. Unlike a jar, a class directory cannot be read without a free descriptor. */
+/**
+ * Loads the library's classes in advance, for tests that run out of file descriptors. Loading a class from a directory
+ * needs a free descriptor, whereas loading from a jar does not.
+ */
 final class LibraryClasses {
     private static final String SUFFIX = ".class";
 

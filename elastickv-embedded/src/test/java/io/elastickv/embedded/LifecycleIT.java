@@ -178,14 +178,17 @@ final class LifecycleIT {
             one.admin().setReplicationFactor(1, Duration.ofSeconds(60));
             one.admin().drainNode("second", Duration.ofSeconds(60));
         }
-        // The node is the only member again. If it were started with join(), it would keep running alone instead of
-        // joining.
+        // The node is the only member of its cluster again. A start with join() must be refused, because the node would
+        // keep running alone instead of joining the other cluster.
         assertThatThrownBy(() -> first.join("127.0.0.1:" + ports.get(2)).start())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("has the data of a cluster whose only member is this node");
     }
 
-    /** The first node has no seeds, so it can learn about the cluster only from the nodes that joined it. */
+    /**
+     * The first node of the cluster has no seed addresses. After losing its directory, this node can learn about the
+     * cluster only from the nodes that joined later.
+     */
     @Test
     void theFirstNodeOfAGrownClusterReturnsWithoutItsDirectory(@TempDir Path directory) {
         List<Integer> ports = FreePorts.choose(3);
@@ -228,8 +231,8 @@ final class LifecycleIT {
     }
 
     /**
-     * All machines restart, and the node that lost its disk starts first. No other node is running yet to inform it of
-     * the existing cluster.
+     * All machines restart, and the node that lost its disk starts first. No other node is running yet, so that node
+     * cannot learn that a cluster already exists.
      */
     @Test
     void aNodeLeavesTheEmptyClusterThatItFoundedWhenNobodyWasThere(@TempDir Path directory) {
@@ -373,7 +376,8 @@ final class LifecycleIT {
     @Test
     void refusesAStrangerToAFormedCluster() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(2).start()) {
-            // The two members know each other. A third node is configured with a cluster of three.
+            // The two members form a cluster of two. A third node is wrongly configured as a member of a cluster of
+            // three.
             cluster.awaitReady();
             List<String> seeds =
                     List.of(cluster.seeds().get(0), cluster.seeds().get(1), "127.0.0.1:" + FreePorts.choose());

@@ -48,7 +48,7 @@ final class LinearizabilityIT {
             List<Operation> history;
             try (load) {
                 nemesis.run(Duration.ofSeconds(6), LinearizabilityIT::hold);
-                // Requires progress, because a cluster that answers no request would also be linearizable.
+                // Check that requests succeeded, because a cluster that answers no request would also be linearizable.
                 load.awaitProgress(500);
                 history = load.stop();
             }
@@ -73,7 +73,10 @@ final class LinearizabilityIT {
         }
     }
 
-    /** Gives the load time to run into the fault. The test does not rely on any event having happened afterwards. */
+    /**
+     * Waits so that the load runs into the injected fault. The test does not assume that anything specific happens
+     * during this wait.
+     */
     private static void hold(long millis) {
         LockSupport.parkNanos(millis * 1_000_000);
     }

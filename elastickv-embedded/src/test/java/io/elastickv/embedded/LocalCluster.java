@@ -38,19 +38,23 @@ import org.jspecify.annotations.Nullable;
  * partition the network, crash and restart nodes, and set the nodes' clocks. Members are numbered from 0 and named
  * {@code n0}, {@code n1} and so on.
  *
- * <p>A single JVM cannot simulate a process pause, because the threads of one node cannot be stopped separately. It
- * also cannot simulate the loss of data that the operating system has not yet written. Tests of those faults need
- * separate processes.
+ * <p>Two faults cannot be simulated in a single JVM, and need tests with separate processes:
  *
- * <p>{@link #close()} fails if a node leaks a thread. This class is thread-safe, except for concurrent starts and
- * restarts of the same node.
+ * <ul>
+ *   <li>a process pause, because the threads of one node cannot be stopped separately;
+ *   <li>the loss of data that the operating system has not yet written to disk.
+ * </ul>
+ *
+ * <p>{@link #close()} fails if a node leaks a thread. This class is thread-safe, with one exception: two threads must
+ * not start or restart the same node concurrently.
  */
 public final class LocalCluster implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     static {
-        // Most conditions become true sooner than the 100 ms that Awaitility waits by default before its first check.
+        // By default, Awaitility waits 100 ms before its first check. Most conditions in these tests become true
+        // sooner.
         Awaitility.setDefaultPollInterval(Duration.ofMillis(10));
         Awaitility.setDefaultTimeout(PATIENCE);
     }
@@ -143,15 +147,18 @@ public final class LocalCluster implements AutoCloseable {
             return this;
         }
 
-        /** Sets how far the members' wall clocks are ahead of the machine's at the start; negative for behind. */
+        /**
+         * Sets how far the members' wall clocks are ahead of the machine's clock when the members start. A negative
+         * offset sets the clocks behind.
+         */
         public Builder clockOffset(Duration offset) {
             this.clockOffset = offset;
             return this;
         }
 
         /**
-         * Sets the parent of the nodes' directories, which is kept when the cluster closes. By default, the cluster
-         * uses a temporary directory and deletes it when closing.
+         * Sets the directory that contains the nodes' data directories. This directory is not deleted when the cluster
+         * closes. By default, the cluster uses a temporary directory, which is deleted.
          */
         public Builder directory(Path path) {
             this.directory = path;
@@ -361,7 +368,10 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the leader of a shard in the highest term that any running member knows. */
+    /**
+     * Returns the most recent known leader of a shard. If the running members disagree, the leader with the highest
+     * term is returned.
+     */
     public Optional<String> leaderOf(int shard) {
         ShardInfo newest = null;
         for (ElastickvNode node : running()) {
@@ -399,7 +409,10 @@ public final class LocalCluster implements AutoCloseable {
                         number -> number >= 0);
     }
 
-    /** Waits until all {@code members} see one of them as the shard's leader, and returns the leader's number. */
+    /**
+     * Waits until all given {@code members} agree that the shard's leader is one of these members. Returns the leader's
+     * number.
+     */
     public int awaitLeaderAmong(int shard, Set<Integer> members) {
         return Awaitility.await("a leader of shard " + shard + " among " + members)
                 .atMost(PATIENCE)
@@ -420,8 +433,9 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Cancels the automatic return of a shard to its preferred leader. That return happens a few seconds after the
-     * preferred leader's node has started, even without the placement driver.
+     * Prevents a shard's leadership from returning automatically to the shard's preferred leader. Normally, the
+     * leadership returns a few seconds after the preferred leader's node has started, even if automatic placement is
+     * off.
      */
     public void keepLeader(int shard) {
         for (ElastickvNode node : running()) {
@@ -433,7 +447,10 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Makes a member the lasting leader of a shard, and waits until the member itself reports its leadership. */
+    /**
+     * Transfers a shard's leadership to a member and keeps the leadership there. Waits until that member reports that
+     * it is the leader.
+     */
     public void transferLeadership(int shard, int to) {
         keepLeader(shard);
         running().get(0).admin().transferLeadership(shard, nameOf(to), PATIENCE);
@@ -507,7 +524,10 @@ public final class LocalCluster implements AutoCloseable {
 
     // ---- clocks
 
-    /** Sets how far the wall clock of member {@code i} is ahead of the machine's; negative for behind. */
+    /**
+     * Sets how far the wall clock of member {@code i} is ahead of the machine's clock. A negative offset sets the clock
+     * behind.
+     */
     public void setClockOffset(int i, Duration offset) {
         clockOffsets.computeIfAbsent(nameOf(i), any -> new AtomicLong()).set(offset.toMillis());
     }
@@ -522,9 +542,12 @@ public final class LocalCluster implements AutoCloseable {
     // ---- crashes and restarts
 
     /**
-     * Crashes member {@code i} as abruptly as a single JVM allows. The member's messages are dropped immediately, so it
-     * can neither acknowledge a request nor transfer a leadership. The member is then closed in the background. Unlike
-     * after SIGKILL, the other nodes see silence instead of closed connections, and unsynced writes survive.
+     * Crashes member {@code i} as abruptly as a single JVM allows. The member's messages are dropped immediately, so
+     * the member can neither acknowledge a request nor transfer a leadership. The member is then closed in the
+     * background.
+     *
+     * <p>The crash differs from SIGKILL in two ways. The other nodes see silence instead of closed connections, and
+     * unsynced writes survive.
      */
     public void crash(int i) {
         ElastickvNode node = node(i);
@@ -532,7 +555,8 @@ public final class LocalCluster implements AutoCloseable {
         network.kill(nameOf(i));
         for (int other = 0; other < nodes.length; other++) {
             if (other != i && node instanceof EmbeddedNode embedded) {
-                // Otherwise, close() would wait for replies. The other nodes cannot observe this change.
+                // Tell the crashed node that its peers are unreachable, or its close() would wait for their replies.
+                // The other nodes cannot observe this call.
                 embedded.peerReachable(nameOf(other), false);
             }
         }
@@ -620,7 +644,8 @@ public final class LocalCluster implements AutoCloseable {
         synchronized (clients) {
             open = new ArrayList<>(clients);
         }
-        // Closes the nodes concurrently, because members that leave one by one would keep transferring leaderships.
+        // Close the nodes concurrently. If the nodes closed one by one, each would first transfer its leaderships to
+        // the remaining nodes.
         open.addAll(running());
         Arrays.fill(nodes, null);
         List<CompletableFuture<Void>> ends = open.stream()

@@ -26,7 +26,8 @@ final class LockOutageIT {
             await().atMost(ServicesFixture.PATIENCE)
                     .ignoreExceptions()
                     .until(() -> follower.leader("nightly").isEmpty());
-            // The short request timeout is meant for the release, but also applies to the acquisition.
+            // The test needs the short request timeout for the release of the lock. The same timeout applies to the
+            // acquisition, so retry the acquisition.
             Grant grant = await().atMost(ServicesFixture.PATIENCE)
                     .ignoreException(UnavailableException.class)
                     .until(() -> follower.mutex("nightly").acquire(), Objects::nonNull);

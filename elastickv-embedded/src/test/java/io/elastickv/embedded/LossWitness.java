@@ -14,7 +14,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 
 /**
- * An application's view of a write that is about to be lost: the write's version, and the watch cursor after the write.
+ * Records what an application knows about a write that the test is about to lose: the write's version, and the watch
+ * cursor after the write.
  */
 record LossWitness(long version, WatchCursor cursor) {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -33,7 +34,10 @@ record LossWitness(long version, WatchCursor cursor) {
         return new LossWitness(map(node).put(KEY, -1L), map(node).watch(KEY).now());
     }
 
-    /** Writes until the log is longer than the lost one was, so that the cursor's index exists again. */
+    /**
+     * Checks that the application is notified of the lost write. The method first writes until the new log is longer
+     * than the lost log was, so that the saved cursor points to an existing index again.
+     */
     void assertIsToldBy(ElastickvNode node) {
         assertThat(map(node).get(KEY)).as("the write was lost").isEmpty();
         List<Long> versions = LongStream.rangeClosed(0, version)

@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests restarting all nodes of a cluster, some with empty directories, in any order and with any delay. The nodes that
- * still have the data must prevail, however slowly they start. No read may report an existing key as absent.
+ * Tests restarting all nodes of a cluster, in any order and with any delay. Some nodes restart with empty directories.
+ * The cluster must continue with the data of the other nodes, even if those nodes start slowly. No read may report an
+ * existing key as absent.
  */
 @Tag("slow")
 @Tag("extended")
@@ -35,7 +36,7 @@ final class LostDirectoriesIT {
 
     private static final int NODES = 3;
 
-    /** Enough keys that loading them takes longer than the other nodes need to find each other. */
+    /** The number of keys. Loading this many keys takes a node longer than the other nodes need to find each other. */
     private static final int KEYS = 60_000;
 
     private static final int ROUNDS = 8;
@@ -132,8 +133,8 @@ final class LostDirectoriesIT {
     }
 
     /**
-     * The founding nodes contact only each other. The nodes that joined later must inform them of the existing cluster,
-     * even if those nodes start later.
+     * All founding nodes have lost their directories, and contact only each other. The nodes that joined later must
+     * tell the founding nodes that the cluster already exists. This must work even if the founding nodes start first.
      */
     @Test
     void allThatFormedTheClusterComeBackWithoutTheirDirectories() {

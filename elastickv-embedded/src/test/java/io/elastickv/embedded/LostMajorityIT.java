@@ -39,7 +39,10 @@ class LostMajorityIT {
         }
     }
 
-    /** A write is acknowledged by any two replicas, so the surviving node might otherwise miss the last writes. */
+    /**
+     * Puts a value and waits until the first node has the value. Any two replicas suffice to acknowledge a write, so
+     * without the wait the surviving first node might miss the last writes.
+     */
     private static void putAndAwaitOnFirstNode(LocalCluster cluster, String prefix) {
         put(cluster, 0, prefix);
         await().atMost(PATIENCE)
@@ -145,7 +148,10 @@ class LostMajorityIT {
                         == members.length);
     }
 
-    /** Shard 0 is on n0 to n2, shard 1 on n1 to n3, and shard 2 on n2 to n4. The catalog is on all nodes. */
+    /**
+     * Shard 0 has replicas on the nodes n0 to n2, shard 1 on n1 to n3, and shard 2 on n2 to n4. The catalog, which
+     * stores the cluster's layout, has replicas on all nodes.
+     */
     @Test
     void eachShardGoesOnFromWhatIsLeftOfIt() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(5).shards(3).startAndAwaitReady()) {
@@ -229,7 +235,8 @@ class LostMajorityIT {
             witness.assertIsToldBy(cluster.node(0));
             assertThat(found(cluster, 0, "after")).isEqualTo(20);
 
-            // Restarts both nodes concurrently, because together they are a majority of their old configuration.
+            // Restart both nodes concurrently, because the two nodes together are a majority of the old Raft
+            // configuration.
             List.of(1, 2).parallelStream().forEach(cluster::restart);
             for (int i : List.of(1, 2)) {
                 ElastickvNode old = cluster.node(i);

@@ -112,8 +112,9 @@ final class MapsIT extends ServicesFixture {
             DistributedMap<String, Long> map = numbers(through, "flooded").withMaxSize(1_000);
             long batch = batches.incrementAndGet();
             map.putAll(LongStream.range(0, 250).boxed().collect(Collectors.toMap(i -> batch + "/" + i, i -> i)));
-            // Allows for the size limit, plus the slack and the in-flight writes of each of the four nodes. The last
-            // term is needed because size() does not read a consistent snapshot.
+            // The bound has three terms. The first is the map's size limit. The second is the allowed excess and the
+            // in-flight writes of each of the four nodes. The third is a margin, because size() does not read a
+            // consistent snapshot.
             assertThat(map.size()).isLessThan(1_000 + 4 * (1_000 + 250) + 2_000);
         });
         await().atMost(PATIENCE).until(() -> numbers(node, "flooded").size() <= 1_000);
@@ -126,8 +127,8 @@ final class MapsIT extends ServicesFixture {
         numbers(node, "stuck").putAll(entries(2_000));
         try (Grant asIfAnotherNodeEvicted =
                 client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
-            // Once the node has counted the entries, a write waits for half of its timeout. A write that waited for
-            // its whole timeout would throw an exception.
+            // Once the node has counted the map's entries, each write waits for the eviction. The write stops waiting
+            // after half of its timeout, because using up the whole timeout would cause an exception.
             await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 2_900);
             assertThat(millisOf(() -> node.store()
                             .withTimeout(Duration.ofSeconds(6))
@@ -162,7 +163,8 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // A write during a count gets the same age as the next write. Another eviction separates the two.
+                // A write that happens while the map is being counted gets the same age as the next write. Force one
+                // more eviction between the two writes, so that their ages differ.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

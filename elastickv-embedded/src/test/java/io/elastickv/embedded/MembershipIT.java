@@ -43,7 +43,10 @@ final class MembershipIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** The timeout of a change that a partition may block. Longer than detecting the partition plus one election. */
+    /**
+     * The timeout of a membership change that a network partition may block. The timeout is long enough to detect the
+     * partition and hold one election.
+     */
     private static final Duration CHANGE = Duration.ofMillis(1_200);
 
     private static Bytes b(String text) {
@@ -184,7 +187,7 @@ final class MembershipIT {
             awaitReplicas(cluster, 0, "n1", "n2", "n3");
             awaitFullReplication(cluster, 2, 3);
             assertReplicasAreEqual(cluster, registers(20));
-            // The removed node can be added again, and starts without its former state.
+            // The removed node can be added again, and then starts with none of its old data.
             view(cluster, 2).addReplica(0, "n0", PATIENCE);
             view(cluster, 2).removeReplica(0, "n2", PATIENCE);
             awaitReplicas(cluster, 0, "n0", "n1", "n3");
@@ -262,8 +265,9 @@ final class MembershipIT {
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
             cluster.awaitLeaderAmong(0, Set.of(0, 1));
-            // The error names this reason only if a leader has answered within the second. If any call removed the
-            // replica, all later calls would fail with another exception.
+            // Retry, because the error states this reason only if a leader has answered within the one-second timeout.
+            // Retrying hides no bug: if a call wrongly removed the replica, all later calls would fail with a different
+            // exception.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))
@@ -367,7 +371,8 @@ final class MembershipIT {
             assertReplicasAreEqual(cluster, registers(12));
             assertThat(view(cluster, 2).clusterId()).isEqualTo(clusterId);
             view(cluster, 1).shards().forEach(shard -> assertThat(shard.epoch()).isGreaterThan(epochs.get(shard.id())));
-            // A restart of all nodes clears their memory. The cluster must still know about the lost directory.
+            // Restarting all nodes clears everything that they held in memory. Afterwards, the cluster must still know
+            // that a directory was lost.
             for (int i = 0; i < 3; i++) {
                 cluster.stop(i);
             }
@@ -463,8 +468,8 @@ final class MembershipIT {
             for (int round = 0; round < 2; round++) {
                 load.awaitProgress(30);
                 cluster.crash(round);
-                // Other shards may have lost two of three replicas, including the replica on the lost member. Those
-                // shards must wait.
+                // Other shards may have lost two of their three replicas, counting the replica on the lost member.
+                // Without a majority, those shards must stay unavailable.
                 cluster.awaitLeaderOf(0);
                 cluster.restart(round);
             }
@@ -476,7 +481,10 @@ final class MembershipIT {
         }
     }
 
-    /** The client is not notified of a successor to the leader that stepped down. */
+    /**
+     * The leader steps down and no new leader is elected. The client must learn that the shard has no leader, although
+     * no message about a new leader arrives.
+     */
     @Test
     void whoHasNoReplicaLearnsThatALeaderHasGivenUp() {
         try (LocalCluster cluster = LocalCluster.builder().nodes(3).shards(6).startAndAwaitReady()) {
@@ -522,8 +530,8 @@ final class MembershipIT {
     }
 
     /**
-     * The node's data directory records that two of the original members lost their directories, but has no record of
-     * their successors.
+     * Two of the shard's original members have lost their directories and were replaced. The data directory of the node
+     * under test records the two losses, but does not record the replacement replicas.
      */
     @Test
     void whoKnowsOnlyLostReplicasNamesTheNodesThatMayHaveOthers() {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Runs each member of a {@link ProcessCluster} in a memory control group of its own, as a container would. The groups
- * are children of this process's group and are removed on closing. The test is skipped where they cannot be created.
+ * Runs each member of a {@link ProcessCluster} in a separate memory control group (cgroup), as a container would. The
+ * new cgroups are children of this process's cgroup, and are removed on closing. If the cgroups cannot be created, the
+ * test is skipped.
  */
 final class MemoryCgroups implements Machines, AutoCloseable {
 
@@ -83,7 +84,10 @@ final class MemoryCgroups implements Machines, AutoCloseable {
         return LOOPBACK.addressOfClient();
     }
 
-    /** The shell enters the group and then becomes the member's JVM, which therefore sees its limit from the start. */
+    /**
+     * Returns a command prefix that starts a shell. The shell joins the member's cgroup and then replaces itself with
+     * the member's JVM. The JVM therefore sees the memory limit from the start.
+     */
     @Override
     public List<String> prefixOf(int member) {
         Path processes = groups.get(member).resolve("cgroup.procs");

@@ -16,8 +16,8 @@ import org.awaitility.Awaitility;
  * Kills, pauses and partitions processes on {@link NetworkNamespaces} while every member serves requests. The history
  * must be linearizable, every acknowledged put must survive, and every increment must be applied exactly once.
  *
- * <p>The run begins with one fault of each kind at the leader of shard 0, so that even a short run covers all kinds and
- * a snapshot. Random faults follow.
+ * <p>The run first injects one fault of each kind at the leader of shard 0, and then injects random faults. Even a
+ * short run therefore covers every kind of fault and a snapshot transfer.
  */
 public final class MixedFaults {
 
@@ -25,7 +25,10 @@ public final class MixedFaults {
     private static final Map<String, String> SETTINGS =
             Map.of("storage", "OFF_HEAP", "electionMillis", "700", "checkpointBytes", "200000");
 
-    /** The volume that a member must miss to need a snapshot. The volume exceeds the members' log limit. */
+    /**
+     * The amount of data, in MiB, that is written while a member is away. The amount exceeds the log size limit, so the
+     * member needs a snapshot to catch up.
+     */
     private static final int MISSED_MEBIBYTES = 10;
 
     private final NetworkNamespaces network;
@@ -92,7 +95,10 @@ public final class MixedFaults {
         return histories.succeeded();
     }
 
-    /** Records and checks one history. {@code faults} injects and repairs faults, and returns their description. */
+    /**
+     * Records one history of operations and checks it. The function {@code faults} injects faults, repairs them, and
+     * returns a description of the faults.
+     */
     private void epoch(Supplier<String> faults) {
         histories.begin();
         String description = faults.get();

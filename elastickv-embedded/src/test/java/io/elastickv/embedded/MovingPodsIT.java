@@ -130,7 +130,7 @@ final class MovingPodsIT {
 
         IntStream.range(0, SIZE).forEach(this::kill);
         IntStream.range(0, SIZE).forEach(pod -> start(pod, true));
-        // Publishes the new addresses late, when every JVM has already cached the old addresses.
+        // Publish the new addresses in DNS late, after every JVM has already cached the old addresses.
         await().atMost(PATIENCE)
                 .until(() -> pods.values().stream().allMatch(pod -> pod.output().contains(ProcessMember.STARTED)));
         dns.publish(addresses());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class NameOfAnotherIT {
 
-    /** Five times as long as it takes to detect a silent node. */
+    /** How long the test observes the cluster. This is five times the time needed to detect a silent node. */
     private static final Duration WATCHED = Duration.ofSeconds(5);
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -71,7 +71,10 @@ final class NameOfAnotherIT {
         }
     }
 
-    /** This happens when several instances of an application share a configuration that contains the client's name. */
+    /**
+     * Two clients have the same name when several instances of an application share one configuration that contains the
+     * name.
+     */
     @Test
     @Tag("slow")
     void twoClientsOfOneNameAreBothServed() {

@@ -44,7 +44,7 @@ class NearCacheIT {
         return node.map(name, Codecs.utf8(), Codecs.utf8());
     }
 
-    /** Waits until two reads return the same object, which only a hit does. */
+    /** Waits until the near cache has a hit for the key. A hit is recognized by two reads returning the same object. */
     private static void awaitHit(NearCache<String, String> cache, String key) {
         await().atMost(PATIENCE)
                 .ignoreExceptionsInstanceOf(ElastickvException.class)
@@ -105,7 +105,8 @@ class NearCacheIT {
                 await().atMost(PATIENCE)
                         .untilAsserted(() ->
                                 assertThatThrownBy(() -> limited.get("k")).isInstanceOf(ElastickvException.class));
-                // On a slow machine, the cache may have read the entry after its expiry and cached its absence.
+                // On a slow machine, the entry may have expired before the cache read the entry. The cache then
+                // remembers that the key is absent.
                 await().atMost(PATIENCE)
                         .until(() -> lasting.getAsync("expiring")
                                 .exceptionally(failure -> Optional.empty())

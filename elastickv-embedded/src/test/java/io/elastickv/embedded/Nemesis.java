@@ -9,9 +9,15 @@ import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 
 /**
- * Injects one fault at a time into a cluster of three nodes. The faults are isolated members, one-way link failures,
- * crashes and restarts, leadership transfers and clock jumps. At most one member stays unreachable, so the cluster is
- * expected to make progress.
+ * Injects one fault at a time into a cluster of three nodes. At most one member is unreachable at a time, so the
+ * cluster is expected to make progress. The faults are:
+ *
+ * <ul>
+ *   <li>isolated members and one-way link failures;
+ *   <li>crashes and restarts;
+ *   <li>leadership transfers;
+ *   <li>clock jumps.
+ * </ul>
  */
 final class Nemesis {
 

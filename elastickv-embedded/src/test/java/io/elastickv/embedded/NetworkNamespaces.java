@@ -14,13 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Simulates machines on their own network. Each machine is a Linux network namespace with its own address. One bridge
- * connects all machines and this process. The kernel's packet filter can cut any link in one or both directions, or
- * make a link lose packets. Connections then stay open but receive nothing, as if a cable were unplugged.
+ * Simulates machines on a private network. Each machine is a Linux network namespace with its own address, and one
+ * bridge connects all machines and this process.
  *
- * <p>Requires root, {@code ip} and {@code iptables}, and fails without them. The namespaces and links are named after
- * this process. They are removed by {@link #close}, or at the latest when this JVM exits. The next JVM removes the
- * leftovers of a killed JVM. This class is not thread-safe.
+ * <p>The kernel's packet filter can cut any link in one or both directions, and can make a link lose packets.
+ * Connections over a cut link stay open but receive nothing, as if a cable were unplugged.
+ *
+ * <p>This class requires root and the commands {@code ip} and {@code iptables}, and fails if any is missing. This class
+ * is not thread-safe.
+ *
+ * <p>The namespaces and links are named after this process. {@link #close} removes the namespaces and links. If
+ * {@code close} is not called, the removal happens when this JVM exits. If this JVM is killed, the next JVM removes the
+ * leftovers.
  */
 final class NetworkNamespaces implements Machines, AutoCloseable {
 
@@ -50,8 +55,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         this.moves = new int[size];
         this.cut = new boolean[size + 1][size + 1];
         this.loss = new double[size + 1];
-        // Deriving the subnet from the process ID usually gives concurrent processes different subnets. The kernel
-        // reports a collision.
+        // The subnet is derived from the process ID, so concurrent processes usually get different subnets. If two
+        // processes pick the same subnet, the kernel reports an error.
         long number = ProcessHandle.current().pid() % (64 * 256);
         this.network = "10." + (128 + number / 256) + "." + number % 256 + ".";
         removeAbandoned();
@@ -152,8 +157,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
     }
 
     /**
-     * Atomically replaces all filter rules of a machine. This process has no filter of its own, so the machines drop
-     * the packets both from and to this process.
+     * Atomically replaces all packet filter rules of a machine. The test process has no packet filter. To cut a link to
+     * the test process, the machine's filter therefore drops the packets of both directions.
      */
     private void filter(int member) {
         StringBuilder rules =
@@ -237,8 +242,8 @@ final class NetworkNamespaces implements Machines, AutoCloseable {
         try {
             run("", command);
         } catch (IllegalStateException e) {
-            // The object did not exist. If it exists but cannot be removed, the next attempt to create it reports the
-            // error.
+            // Assume that the namespace or link did not exist. If the removal failed for another reason, the next
+            // attempt to create the namespace or link reports an error.
         }
     }
 

@@ -9,10 +9,16 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Randomly partitions the network of a {@link ProcessCluster} that runs on {@link NetworkNamespaces}. A partition can
- * split the cluster in halves, isolate a member or a leader, cut links in one direction, leave one member connected to
- * both halves, or give each member a different majority. This class also causes packet loss, and kills and pauses
- * members during partitions.
+ * Randomly partitions the network of a {@link ProcessCluster} that runs on {@link NetworkNamespaces}. This class also
+ * causes packet loss, and kills and pauses members during partitions. A partition does one of the following:
+ *
+ * <ul>
+ *   <li>splits the cluster in halves;
+ *   <li>isolates a member or a leader;
+ *   <li>cuts links in one direction;
+ *   <li>leaves one member connected to both halves;
+ *   <li>lets each member reach a different majority.
+ * </ul>
  */
 final class NetworkNemesis {
 
@@ -36,9 +42,11 @@ final class NetworkNemesis {
     }
 
     /**
-     * Injects faults for about {@code nanos} and waits until all members serve requests. Then creates and heals one
-     * last partition. The caller therefore observes the recovery from a partition, and not the startup time of a
-     * process on a busy machine.
+     * Injects faults for about {@code nanos}, waits until all members serve requests, and then creates and heals one
+     * last partition.
+     *
+     * <p>The last partition ensures that the caller measures the recovery from a partition. Without that partition, the
+     * caller might measure how long a restarted process takes to start on a busy machine.
      *
      * @return a description of the injected faults
      */
@@ -73,8 +81,8 @@ final class NetworkNemesis {
     }
 
     /**
-     * Returns the longest time that a killed member needed to serve requests again. The time is measured from the
-     * repair, or from the start of the member's node if that was later.
+     * Returns the longest time that a killed member needed to serve requests again. Each measurement starts when the
+     * faults were repaired or when the member's node started, whichever was later.
      */
     long slowestRejoinNanos() {
         return slowestRejoinNanos;

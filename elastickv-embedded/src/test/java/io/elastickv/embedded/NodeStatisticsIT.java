@@ -144,7 +144,8 @@ class NodeStatisticsIT {
         });
         try {
             assertThat(statistics.watchSubscribers()).isOne();
-            // After so large a response, the subscriber is up to date only when the shard reports no further changes.
+            // The value makes the watch's response very large. After a large response, the subscriber counts as up to
+            // date only once the shard reports that there are no further changes.
             store.put(key, Bytes.copyOf(new byte[200_000]));
             eventually().until(() -> received.isDone() && statistics.watchLag().compareTo(NOTICEABLE) > 0);
             unblocked.complete(true);

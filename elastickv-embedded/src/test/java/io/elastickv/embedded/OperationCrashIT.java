@@ -18,16 +18,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests recovery when the catalog leader crashes, as with SIGKILL, directly before or after it records a step of an
- * operation. The node is restarted, and the next catalog leader completes or rolls back the operation. No node may keep
- * leftovers, no acknowledged write may be lost, and the clients' history must be linearizable.
- * {@code DriverFailoverTest} covers more cases of this kind without separate processes.
+ * Tests recovery from a crash during a placement operation, such as a split or a merge. The leader of the catalog (the
+ * Raft group that stores the cluster's layout) records each step of an operation. The test crashes that leader, as with
+ * SIGKILL, directly before or after a step is recorded.
+ *
+ * <p>The crashed node is restarted, and the next catalog leader must complete or roll back the operation. No node may
+ * keep leftover data, no acknowledged write may be lost, and the clients' history must be linearizable.
+ * {@code DriverFailoverTest} covers more such crashes without separate processes.
  */
 @Tag("extended")
 final class OperationCrashIT {
 
     private static final int SIZE = 5;
-    /** More steps than any operation has, except for operations with repeating steps. */
+    /**
+     * An upper bound for the number of steps in an operation. Only operations whose steps repeat can exceed this bound.
+     */
     private static final int MOST_STEPS = 24;
 
     private static final Duration GRACE = Duration.ofSeconds(20);
@@ -86,7 +91,10 @@ final class OperationCrashIT {
                 .contains("JOINING", "ACTIVE", "DRAINING", "GONE");
     }
 
-    /** The node that crashes at a step must restart before it is also declared lost. */
+    /**
+     * The test crashes a second node while the cluster handles a lost node. The crashed node must restart soon, or the
+     * cluster would declare that node lost too.
+     */
     @Test
     @Tag("soak")
     void everyStepOfTheLossOfANodeSurvivesItsDriver(@TempDir Path directory) {
@@ -101,8 +109,8 @@ final class OperationCrashIT {
     }
 
     /**
-     * A merge that has moved one chunk and must request the next chunk must not abort because the shard is temporarily
-     * unavailable.
+     * A merge moves data in chunks. If the shard becomes temporarily unavailable after the first chunk, the merge must
+     * wait instead of aborting.
      */
     @Test
     @Tag("soak")
@@ -110,8 +118,8 @@ final class OperationCrashIT {
         long seed = Long.getLong("elastickv.crash.seed", System.nanoTime());
         System.out.println("seed " + seed + ": decides on nodes and shards");
         try (OperationCrashRig rig = new OperationCrashRig(directory, SIZE, seed)) {
-            // The first four steps begin the merge, and send, import and delete the first chunk. The fifth step is the
-            // first step of the second chunk.
+            // The merge's steps are: (1) begin the merge, (2) send the first chunk of data, (3) import that chunk, (4)
+            // delete that chunk at the source. Step 5 starts the second chunk.
             assertThat(crash(rig, OperationScenario.mergeWhileAMajorityIsAway(), false, 5))
                     .isTrue();
             rig.stopAndVerify();

@@ -31,13 +31,16 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of processes under load, in which a test can crash the catalog leader at a chosen step of an operation.
- * This class is not thread-safe.
+ * A cluster of processes under load, for testing crashes during placement operations such as splits and merges. A test
+ * can crash the node that runs the operation (the catalog leader) at a chosen step. This class is not thread-safe.
  */
 final class OperationCrashRig implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** About 3 MB of data, so that merging half of the entries takes more than one merge chunk. */
+    /**
+     * The number of entries, which hold about 3 MB of data. A merge moves data in chunks, and half of these entries
+     * need more than one chunk.
+     */
     private static final int ENTRIES = 30_000;
 
     private static final Duration POLL = Duration.ofMillis(20);
@@ -252,14 +255,20 @@ final class OperationCrashRig implements AutoCloseable {
         forgetLeft();
     }
 
-    /** Checks that the node that joined and left retains no cluster data, and stops its process. */
+    /**
+     * Checks that the additional node, which has joined and left the cluster, retains no cluster data. Then stops the
+     * node's process.
+     */
     void forgetLeft() {
         awaitNone("leftovers", "left over on a node that has left", List.of(joinedName()));
         await("it has no replica", () -> "[]".equals(ask(joinedName(), "groups")));
         forgetLost();
     }
 
-    /** Kills the process of the node that has joined, if it is still running, and deletes its data. */
+    /**
+     * Kills the process of the additional node that joined the cluster, unless the process has already exited. Then
+     * deletes the node's data.
+     */
     void forgetLost() {
         ProcessMember member = joined;
         if (member != null) {
@@ -311,7 +320,8 @@ final class OperationCrashRig implements AutoCloseable {
         histories.begin();
         long revision;
         do {
-            // Catalog changes that the placement driver makes on its own, such as node states, must not count as steps.
+            // The cluster also changes its catalog (the stored cluster layout) automatically, for example to update
+            // node states. Those changes must not count as steps of the operation.
             revision = revision();
             for (String name : running(any -> true)) {
                 String armed = ask(name, "arm " + (before ? "before " : "after ") + (revision + step) + " " + token);
@@ -358,7 +368,8 @@ final class OperationCrashRig implements AutoCloseable {
             } catch (InvalidRequestException e) {
                 return false;
             } catch (ElastickvException e) {
-                // An operation that has started continues. The result is checked at the end in either case.
+                // If the operation has started, it continues despite this failure. Whether it started or not, the test
+                // checks the result at the end.
             }
             return true;
         });
@@ -366,8 +377,8 @@ final class OperationCrashRig implements AutoCloseable {
 
     /** Waits until every node hosts exactly the replicas listed in the catalog, and no replica is missing. */
     void awaitWhole(String what) {
-        // Checks for leftovers before enabling repairs, because a repair may place a new replica over the leftovers of
-        // a removed replica.
+        // Check for leftover data before enabling automatic repairs. A repair could create a new replica where a
+        // removed replica left its data, and so hide the leftovers.
         awaitNone("leftovers", what, running(any -> true));
         automation(Automation.REPAIRS);
         awaitNone("problems", what, running(any -> true));

@@ -14,14 +14,20 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Describes an operation on real processes: its preparation, its end condition, and the cleanup afterwards. */
+/**
+ * Describes a placement operation, such as a merge, for a test with real processes. A scenario defines how to prepare
+ * the operation, how to recognize the end, and how to clean up afterwards.
+ */
 final class OperationScenario {
 
     private static final Duration TIMEOUT = OperationCrashRig.PATIENCE;
     private static final int MOST_SHARDS = 6;
-    /** A slot count so small that the slots' data fits into one merge chunk, however much has been written. */
+    /**
+     * A number of slots that is small enough for a merge to move their data in one chunk, regardless of how much the
+     * test has written.
+     */
     private static final int NARROW = 64;
-    /** The number of steps that covers the start of a merge, two merge chunks, and part of the third chunk. */
+    /** The number of steps that a merge needs to start, move two chunks of data, and move part of the third chunk. */
     private static final int STEPS_OF_PIECES = 12;
 
     /** The catalog's epoch is constant, because the catalog's ownership never changes. */
@@ -69,8 +75,8 @@ final class OperationScenario {
     }
 
     /**
-     * Declares that the steps after the first {@code count} only repeat earlier steps for each additional chunk of
-     * data.
+     * Declares that only the first {@code count} steps of the operation are distinct. Later steps repeat earlier steps
+     * for each further chunk of data.
      */
     private OperationScenario repeatingAfter(int count) {
         steps = count;
@@ -105,7 +111,8 @@ final class OperationScenario {
     }
 
     boolean hasEnded(OperationCrashRig rig) {
-        // Uses the same list to check both that an operation has started and that all operations have ended.
+        // Read the list of operations only once, so that the checks "this operation has started" and "all operations
+        // have ended" see the same state.
         List<OperationInfo> operations = rig.client().operations();
         return ended.test(rig)
                 && operations.stream().noneMatch(OperationInfo::isRunning)
@@ -288,7 +295,8 @@ final class OperationScenario {
     }
 
     /**
-     * Returns a node with a replica of the shard, other than the catalog leader that will crash during the operation.
+     * Returns a node that has a replica of the shard. The result is never the node that runs the operation (the catalog
+     * leader), because the test will crash that node.
      */
     private static String victim(OperationCrashRig rig, ShardInfo shard) {
         String driver = rig.catalogLeader();
@@ -352,9 +360,12 @@ final class OperationScenario {
     }
 
     /**
-     * Merges two shards while a majority of the right-hand shard is down. The placement driver's node and one other
-     * node host that shard, and both stay down for longer than an operation may go without progress. Every node has a
-     * catalog replica, so the catalog continues on the other three nodes.
+     * Merges two adjacent shards while a majority of the replicas of the right-hand shard is down. Two nodes with such
+     * a replica go down, including the node that runs the merge. Both nodes stay down for longer than an operation may
+     * go without progress.
+     *
+     * <p>The catalog (the Raft group that stores the cluster's layout) has a replica on every node, so the catalog
+     * stays available on the other three nodes.
      */
     static OperationScenario mergeWhileAMajorityIsAway() {
         OperationScenario[] scenario = new OperationScenario[1];
@@ -429,7 +440,10 @@ final class OperationScenario {
         });
     }
 
-    /** Drains the catalog leader, which must therefore hand over the placement driver that runs the drain. */
+    /**
+     * Drains the node that leads the catalog (the Raft group that stores the cluster's layout). That node also runs the
+     * drain, so another node must take over the drain midway.
+     */
     private static OperationScenario drainTheDriver() {
         return new OperationScenario("drain the driver", 6, rig -> rig.admin().drainNode(rig.joinedName(), TIMEOUT))
                 .after(rig -> {
@@ -444,8 +458,8 @@ final class OperationScenario {
     }
 
     /**
-     * Returns whether the node, which has a catalog replica, leads the catalog. Starts a leadership transfer if another
-     * node has been elected.
+     * Returns whether the node is the Raft leader of the catalog, which stores the cluster's layout. If another node is
+     * the leader, also starts a leadership transfer to the given node. The given node must have a catalog replica.
      */
     private static boolean leadsTheCatalog(OperationCrashRig rig, String node) {
         String leader = rig.catalogLeader();

@@ -184,8 +184,9 @@ final class OperatorIT {
     }
 
     /**
-     * Performs an action, and retries if the action is rejected because the cluster has changed on its own. A cluster
-     * that is merely busy must wait instead of rejecting the action.
+     * Performs an operator action. If the action is rejected because the cluster has meanwhile changed by itself, this
+     * method retries. Being busy is not an accepted reason for a rejection: a busy cluster must delay the action
+     * instead.
      */
     private String perform() {
         List<String> refusals = new ArrayList<>();

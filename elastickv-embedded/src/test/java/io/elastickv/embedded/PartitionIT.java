@@ -23,8 +23,9 @@ final class PartitionIT {
     private static final long EPOCH_NANOS = 15_000_000_000L;
 
     /**
-     * The time that the soak test allows from a repair until every running member has written and read a key of every
-     * shard. The short test only waits for the members to serve again, because it also runs on busy machines.
+     * The recovery time that the soak test allows after the faults are repaired. Within this time, every running member
+     * must write and read a key of every shard. The short test does not enforce this limit, because the short test also
+     * runs on busy machines.
      */
     private static final Duration HEALED_WITHIN = Duration.ofSeconds(10);
 

@@ -12,8 +12,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Splits, merges and moves shards at random, one operation at a time, until it is closed. An operation that fails
- * because of other faults is not retried; the cluster must complete it or roll it back.
+ * Splits, merges and moves shards at random, one operation at a time, until {@code close} is called. If other injected
+ * faults make an operation fail, this class does not retry. The cluster itself must complete or roll back the
+ * operation.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
 final class PlacementNemesis implements AutoCloseable {

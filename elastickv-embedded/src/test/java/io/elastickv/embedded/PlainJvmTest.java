@@ -12,7 +12,9 @@ import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a node with heap storage in a JVM without any flags, which resembles future Java versions. */
+/**
+ * Tests a node with heap storage in a JVM that is started without any flags. Such a JVM resembles future Java versions.
+ */
 @Timeout(120)
 class PlainJvmTest {
 

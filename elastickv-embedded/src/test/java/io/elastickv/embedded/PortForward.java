@@ -66,7 +66,7 @@ final class PortForward implements AutoCloseable {
                 if (bytesPerSecond == UNLIMITED) {
                     seen.write(buffer, 0, count);
                 } else {
-                    // A credit of 5 ms makes up for pauses that lasted longer than requested.
+                    // Allow the sender to catch up by at most 5 ms, because a pause can last longer than requested.
                     idleAtNanos = Math.max(idleAtNanos, System.nanoTime() - 5_000_000)
                             + count * 1_000_000_000L / bytesPerSecond;
                     LockSupport.parkNanos(idleAtNanos - System.nanoTime());

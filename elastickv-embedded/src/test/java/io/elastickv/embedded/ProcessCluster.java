@@ -16,9 +16,11 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test cluster whose members run in separate processes, which can be killed and paused. A node without storage runs
- * in this process as the client. The cluster uses the {@link TestEngine} under test. There are three members by
- * default. They are numbered from 0 and named {@code p0}, {@code p1} and so on. This class is not thread-safe.
+ * A test cluster whose members run in separate processes, which a test can kill and pause. The client is a node without
+ * storage that runs in the test's process. The cluster uses the {@link TestEngine} under test.
+ *
+ * <p>There are three members by default, which are numbered from 0 and named {@code p0}, {@code p1} and so on. This
+ * class is not thread-safe.
  */
 final class ProcessCluster implements AutoCloseable {
 
@@ -182,7 +184,10 @@ final class ProcessCluster implements AutoCloseable {
         return members[i] != null;
     }
 
-    /** Restarts the members that have exited on their own, and returns their numbers. */
+    /**
+     * Restarts every member whose process has exited without being killed by the test. Returns the numbers of the
+     * restarted members.
+     */
     List<Integer> restartEnded() {
         List<Integer> ended = new ArrayList<>();
         for (int i = 0; i < members.length; i++) {
@@ -204,7 +209,8 @@ final class ProcessCluster implements AutoCloseable {
     /**
      * Waits until all running members serve requests.
      *
-     * @return for each member, the nanoseconds from its start until it had written and read a key of every shard
+     * @return for each member, the nanoseconds that the member needed after starting to write and read a key of every
+     *     shard
      */
     List<Long> awaitServing() {
         List<Long> nanos = new ArrayList<>();

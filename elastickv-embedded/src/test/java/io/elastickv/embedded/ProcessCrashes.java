@@ -12,7 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Handles the commands with which a test crashes a {@link ProcessNode} during a catalog change.
+ * Handles the commands with which a test crashes a {@link ProcessNode} while the node changes the catalog (the stored
+ * cluster layout).
  *
  * <pre>
  * revision                       returns the catalog's revision
@@ -28,8 +29,8 @@ import java.util.List;
 final class ProcessCrashes {
 
     /**
-     * Settings that abort stalled operations early, so that tests can observe the abort, and that plan and search for
-     * stray replicas frequently.
+     * Placement settings with short intervals. A stalled operation is aborted early, so that tests can observe the
+     * abort. Planning and the search for stray replicas also run frequently.
      */
     private static final DriverSettings IMPATIENT = new DriverSettings(
             DriverSettings.DEFAULT.planning(),

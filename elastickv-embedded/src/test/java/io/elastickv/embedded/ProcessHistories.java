@@ -19,8 +19,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Makes every member of a {@link ProcessCluster} read and write shared registers through its own node, and checks the
- * histories of all processes together. Each epoch uses a new set of registers. The client threads are paused together
- * with their member, so they query the member's possibly stale state as soon as the member resumes.
+ * histories of all processes together. The test is divided into periods called epochs, and each epoch uses new
+ * registers.
+ *
+ * <p>The client threads run in the member's process, so pausing a member also pauses its clients. When the member
+ * resumes, the clients immediately query the member, whose state may be stale.
  */
 final class ProcessHistories {
 

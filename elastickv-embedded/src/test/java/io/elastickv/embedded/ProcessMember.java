@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** Controls one {@link ProcessNode} process from its start until it exits. This class is thread-safe. */
+/** Controls one {@link ProcessNode} process during the whole life of that process. This class is thread-safe. */
 final class ProcessMember {
 
     /** The prefix of output lines that report a duration. */
@@ -203,9 +203,10 @@ final class ProcessMember {
     }
 
     /**
-     * Waits like {@link #awaitServing}, and returns the nanoseconds since {@code healedNanos}, or since the node
-     * started if that was later. This excludes the startup time of a process on a busy machine. The result is negative
-     * if the member was serving earlier.
+     * Waits like {@link #awaitServing}, and returns how many nanoseconds the member needed to serve again. The
+     * measurement starts at {@code healedNanos} or when the node started, whichever was later. Starting the process can
+     * be slow on a busy machine, and is not counted. The result is negative if the member was already serving before
+     * that moment.
      */
     long awaitRejoined(long healedNanos) {
         long servingNanos = startedNanos + awaitServing();
@@ -299,8 +300,8 @@ final class ProcessMember {
     }
 
     /**
-     * Sends SIGKILL without waiting. Output that the process has already written is still read, whereas
-     * {@link Process#destroyForcibly} would discard that output.
+     * Sends SIGKILL and returns without waiting. Unlike {@link Process#destroyForcibly}, this method does not discard
+     * the output that the process has already written.
      */
     void kill() {
         process.toHandle().destroyForcibly();

@@ -9,8 +9,10 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Kills, pauses, resumes and restarts the processes of a {@link ProcessCluster} at random times. Several processes can
- * be affected together, so the cluster sometimes has no majority. This class also starts second nodes on the
- * directories of running members. It never removes two members' disks, so synced data survives.
+ * be affected together, so the cluster sometimes has no majority. This class also tries to start a second node on the
+ * directory of a running member.
+ *
+ * <p>Synced data always survives these faults, because this class never removes the disks of two members.
  */
 final class ProcessNemesis {
 
@@ -79,14 +81,14 @@ final class ProcessNemesis {
     }
 
     /**
-     * Starts a second node on the member's directory, like a supervisor that wrongly considers the member dead. The
-     * first attempt runs in the member's process, and the second attempt in a new process.
+     * Tries to start a second node on the member's directory, as a supervisor would that wrongly considers the member
+     * dead. The method tries twice: first inside the member's process, and then in a new process.
      */
     private void intrude(int member) {
         if (cluster.isRunning(member) && !cluster.isPaused(member)) {
             log.add("intrude on " + member);
-            // A member that is still starting may not have locked its directory yet, and would then be refused instead
-            // of the second node.
+            // A member that is still starting may not have locked its directory yet. The second node could then take
+            // the lock, and the member's own start would be refused.
             cluster.awaitServing();
             cluster.member(member).startAgain();
             ProcessMember second = cluster.launch(member);
@@ -103,7 +105,7 @@ final class ProcessNemesis {
         }
     }
 
-    /** Brings all members back. Sometimes the next fault starts before they serve requests. */
+    /** Brings all members back. Sometimes the next fault starts before the members serve requests again. */
     private void repair() {
         for (int i = 0; i < cluster.size(); i++) {
             if (cluster.isPaused(i)) {

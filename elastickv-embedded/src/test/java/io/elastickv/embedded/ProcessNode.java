@@ -33,15 +33,20 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a node in a separate process, so that a test can kill it.
  *
- * <p>Arguments have the form {@code name=value}. The names are {@code name}, {@code host}, {@code port},
- * {@code secret}, {@code memoryLimit}, {@code directory}, {@code replaceAfterMillis}, {@code shards}, {@code storage},
- * {@code durability} and {@code leases}, and one of {@code seeds}, {@code join}, or {@code dns} with {@code founder}.
- * {@code checkpointBytes} makes checkpoints frequent and log files small. {@code crashes} enables the commands of
- * {@link ProcessCrashes}. {@code functions} registers the functions of the workloads of {@link ServicesChaosIT}.
- * {@code members} names the founding members for the {@link TestEngine} under test.
+ * <p>Arguments have the form {@code name=value}. The names are:
  *
- * <p>The process prints {@code serving} when it has written and read a key of every shard. It reads these commands from
- * standard input:
+ * <ul>
+ *   <li>{@code name}, {@code host}, {@code port}, {@code secret}, {@code memoryLimit}, {@code directory},
+ *       {@code replaceAfterMillis}, {@code shards}, {@code storage}, {@code durability} and {@code leases};
+ *   <li>one way to find the cluster: {@code seeds}, {@code join}, or the pair {@code dns} and {@code founder};
+ *   <li>{@code checkpointBytes}, which makes checkpoints frequent and log files small;
+ *   <li>{@code crashes}, which enables the commands of {@link ProcessCrashes};
+ *   <li>{@code functions}, which registers the functions that the workloads of {@link ServicesChaosIT} call;
+ *   <li>{@code members}, which names the founding members for the {@link TestEngine} under test.
+ * </ul>
+ *
+ * <p>The process prints {@code serving} after writing and reading a key of every shard. The process accepts the
+ * following commands on standard input:
  *
  * <ul>
  *   <li>{@code serve} repeats that check and prints {@code serving} again.
@@ -203,7 +208,10 @@ public final class ProcessNode {
         }
     }
 
-    /** Returns a key whose slot the shard owned when {@code shard} was read. The shard may be merged at any time. */
+    /**
+     * Returns a key that belongs to the shard according to {@code shard}. The result may already be outdated, because
+     * the shard may be merged at any time.
+     */
     private static Bytes keyOf(ShardInfo shard) {
         for (int i = 0; ; i++) {
             Bytes key = Bytes.utf8("serving-" + i);

@@ -30,8 +30,8 @@ final class ProcessPauseIT {
     }
 
     /**
-     * With {@code leases}, the leader holds a leader lease when it is paused, and only its clock shows that the leader
-     * lease has expired.
+     * If {@code leases} is true, the leader holds a leader lease at the moment of the pause. After resuming, the leader
+     * can tell only from its own clock that the lease has expired.
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -61,7 +61,8 @@ final class ProcessPauseIT {
                 assertThat(leader).isNotEqualTo(old);
                 hold(Math.max(0, 3_000 - (System.nanoTime() - start) / 1_000_000));
                 cluster.resume(paused);
-                // The resumed member's own threads query it immediately, and the history records their results.
+                // As soon as the member resumes, the client threads in the member's process query the member. The
+                // history records the results.
                 assertThat(store.get(key).map(v -> v.value().toUtf8())).contains("" + round);
                 hold(1_500);
                 histories.endAndCheck(old + " paused for 3 s, " + leader + " led after " + tookMillis + " ms");

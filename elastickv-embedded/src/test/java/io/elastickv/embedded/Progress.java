@@ -13,8 +13,8 @@ final class Progress {
     private Progress() {}
 
     /**
-     * Waits until {@code count} has grown by {@code more}, or until the load has {@code failed}. The load reports a
-     * failure when it is stopped.
+     * Waits until {@code count} has grown by {@code more}. The wait also ends if {@code failed} returns true. In that
+     * case, the load itself reports the failure when the test stops the load.
      *
      * @return the time waited
      */

@@ -20,14 +20,17 @@ import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 
 /**
- * Concurrently puts keys that no other writer uses, each key once, and records which puts were acknowledged. Static
- * methods also fill a store with entries whose values are derived from their numbers, and check those entries.
+ * Puts keys concurrently, and records which puts were acknowledged. Each key is written only once, and no other writer
+ * uses these keys.
+ *
+ * <p>The static methods fill a store with numbered entries and check those entries later. Each entry's value is derived
+ * from the entry's number.
  */
 final class PutLoad implements AutoCloseable {
 
     private static final int VALUE_BYTES = 100;
     private static final int CHECKS_AT_A_TIME = 1_024;
-    /** One in this many verified keys is kept when the others are deleted. */
+    /** When verified keys are deleted, one out of this many keys is kept. */
     private static final int STAYING = 16;
 
     private static final int FILL_BATCH = 200;
@@ -117,7 +120,8 @@ final class PutLoad implements AutoCloseable {
         }
         due.clear(0, verified);
         check(store, due, PutLoad::key);
-        // Puts can be acknowledged out of order, so only the numbers below the window of in-flight puts are final.
+        // Puts can be acknowledged out of order. The outcome is final only for the puts that are numbered below all
+        // puts that may still be in flight.
         verified = Math.max(verified, due.length() - outstanding);
     }
 

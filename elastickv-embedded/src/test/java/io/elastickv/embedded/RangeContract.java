@@ -230,7 +230,10 @@ abstract class RangeContract {
         map.clear();
     }
 
-    /** The transactions do not conflict with each other, so their locks in the partition overlap all the time. */
+    /**
+     * The transactions do not conflict with each other, so they run concurrently. At every moment, some transaction
+     * therefore holds a lock in the partition.
+     */
     @Test
     void readsAndDeletesSeeWholeTransactionsAndAreNotStarvedByThem() {
         PartitionedMap<String, Long, String> map = orders(client, "busy");

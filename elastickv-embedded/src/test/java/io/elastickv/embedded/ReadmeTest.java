@@ -54,8 +54,8 @@ class ReadmeTest {
     }
 
     /**
-     * Returns the flags listed in the section "JVM flags". Flags for newer JVMs are included only if this JVM supports
-     * them.
+     * Returns the flags listed in the section "JVM flags". A flag that needs a newer Java version is included only if
+     * this JVM supports the flag.
      */
     private static List<String> flags() throws IOException {
         String page = page("docs/embedding.md");

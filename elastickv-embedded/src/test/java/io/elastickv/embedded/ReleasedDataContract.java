@@ -34,9 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that data written by the second release, commit 385b628a, opens completely in this version. A subclass writes
  * and checks the data of one module.
  *
- * <p>The data is in the resource {@code 385b628a.zip} in the subclass's package: the directories of a stopped cluster,
- * the directories of a killed cluster, and a backup. {@link #main} generates these files when it runs with the
- * libraries of that commit, so the code that writes may use only the API of that commit. See {@code docs/releasing.md}.
+ * <p>The data is in the resource {@code 385b628a.zip} in the subclass's package. The archive contains the directories
+ * of a stopped cluster, the directories of a killed cluster, and a backup.
+ *
+ * <p>To generate the archive, {@link #main} is run with the libraries of commit 385b628a. The code that writes the data
+ * may therefore use only the API of that commit. See {@code docs/releasing.md}.
  */
 @Timeout(240)
 public abstract class ReleasedDataContract {
@@ -76,7 +78,9 @@ public abstract class ReleasedDataContract {
     /** Starts operations that are still in progress when the backup is taken and when the cluster is killed. */
     protected void startUnfinishedWork(ElastickvNode node, Properties notes) {}
 
-    /** Checks the data. This method runs again after a restart, so it must not change the data that it checks. */
+    /**
+     * Checks the data. This method must not change the checked data, because the same check runs again after a restart.
+     */
     protected abstract void check(ElastickvNode node, Properties notes, Source source) throws Exception;
 
     /**
@@ -180,9 +184,9 @@ public abstract class ReleasedDataContract {
     }
 
     /**
-     * Sets the nodes' clocks to {@code later} after the time at which the cluster was written, and returns the
-     * cluster's notes. Leases and watch history expire, so the outcome would otherwise depend on the date of the test
-     * run.
+     * Sets the nodes' clocks to the time at which the cluster's data was written, plus {@code later}. Returns the notes
+     * that were saved with the data. Leases and watch history expire, so with the real clock the outcome would depend
+     * on the date of the test run.
      */
     final Properties travelTo(String cluster, Duration later) throws IOException {
         Properties notes = new Properties();
@@ -222,7 +226,11 @@ public abstract class ReleasedDataContract {
         nodes.forEach(node -> node.awaitReady(PATIENCE));
     }
 
-    /** The constant is not inlined by the compiler, so the generator sees the version of the released library. */
+    /**
+     * Waits until the library's current cluster version is active. The compiler does not inline
+     * {@code ClusterVersion.CURRENT}. When this code generates data with a released library, it therefore reads that
+     * library's value.
+     */
     private static void awaitCurrentVersion(ElastickvNode node) {
         await().atMost(PATIENCE)
                 .until(() -> node.admin().upgradeStatus(PATIENCE).activeVersion() == ClusterVersion.CURRENT);

@@ -82,7 +82,8 @@ class RepairMemoryIT {
             assertThatThrownBy(() -> admin.addReplica(0, "p3", PATIENCE))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("not enough free memory: node p3 needs");
-            // The move starts and is undone until the memory reports that include the last writes have arrived.
+            // Retry, because the nodes' memory reports may not include the last writes yet. Until the reports do, the
+            // move is not rejected up front; it starts and is then undone.
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> admin.moveReplica(0, "p1", "p3", PATIENCE))
                             .isInstanceOf(InvalidRequestException.class)

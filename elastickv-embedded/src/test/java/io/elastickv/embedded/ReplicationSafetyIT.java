@@ -20,8 +20,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks, through client operations over real channels, that reads, retries and failover do not have the faults listed
- * in {@code docs/jgroups-raft-findings.md}. {@code RaftSafetyTest} checks the remaining rules on the Raft core.
+ * Checks that reads, retries and failover do not have the faults listed in {@code docs/jgroups-raft-findings.md}. The
+ * tests use client operations over real network channels. {@code RaftSafetyTest} checks the remaining rules directly on
+ * the Raft core.
  */
 final class ReplicationSafetyIT {
 
@@ -59,9 +60,11 @@ final class ReplicationSafetyIT {
     }
 
     /**
-     * An isolated leader must not answer a read, and a read must not cause it to acknowledge an unreplicated write. The
-     * unmodified jgroups-raft fails this scenario in {@code ReadFindingsTest} of elastickv-jgroups-raft, which shows
-     * that the scenario detects a faulty implementation.
+     * An isolated leader must not answer a read. A read must also not cause that leader to acknowledge an unreplicated
+     * write.
+     *
+     * <p>The scenario is known to detect a faulty implementation: the unmodified jgroups-raft library fails the same
+     * scenario in {@code ReadFindingsTest} of elastickv-jgroups-raft.
      */
     @Test
     void readsOnAnIsolatedLeaderNeitherAnswerNorAcknowledge() {
@@ -85,8 +88,9 @@ final class ReplicationSafetyIT {
     }
 
     /**
-     * The leader can receive messages but cannot send any. Neither acknowledgements from before the read nor two
-     * acknowledgements from one follower may confirm the read.
+     * The leader can receive messages but cannot send any, so it cannot get a majority to confirm its leadership for a
+     * read. The leader must not count acknowledgements from before the read. The leader must also not count two
+     * acknowledgements from the same follower.
      */
     @Test
     void aLeaderThatCannotSendAnswersNoRead() {

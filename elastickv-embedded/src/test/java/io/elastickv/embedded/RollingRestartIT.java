@@ -135,8 +135,9 @@ class RollingRestartIT {
             for (int i : List.of(1, 2)) {
                 String node = LocalCluster.nameOf(i);
                 Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
-                // On a busy machine, a running leader may not hear from the node during one probe. Only the answer of a
-                // leader, which counts the complete replicas, may make the node unready.
+                // The node may be reported as not ready for only one reason: a leader has answered that too few
+                // replicas are complete. That answer is possible on a busy machine, where a leader may not hear from
+                // the node during one probe.
                 assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
                 if (!first.isReady()) {
                     awaitReadiness(
@@ -150,8 +151,8 @@ class RollingRestartIT {
     }
 
     /**
-     * Waits for an answer that meets the requirements, and returns all answers. One check lasts at most two seconds
-     * whatever its timeout, and an election can take longer.
+     * Repeats the readiness check until an answer meets the requirements, and returns all answers. A single check is
+     * not enough: a check lasts at most two seconds regardless of its timeout, and an election can take longer.
      */
     private static List<Readiness> awaitReadiness(
             LocalCluster cluster, int through, String node, Consumer<Readiness> requirements) {

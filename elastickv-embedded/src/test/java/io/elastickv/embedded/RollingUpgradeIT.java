@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs this version and a simulated next version in one cluster. The next version consists of these sources plus
- * {@code next-version.patch}, which adds a command and changes a catalog record. Its JGroups also reports a different
- * minor version.
+ * Runs this version and a simulated next version in one cluster. The next version consists of the current sources plus
+ * {@code next-version.patch}. The patch adds a command and changes a record of the catalog (the stored cluster layout).
+ * In the next version, JGroups also reports a different minor version.
  */
 @Timeout(300)
 final class RollingUpgradeIT {
@@ -42,7 +42,8 @@ final class RollingUpgradeIT {
         String next = buildNextVersion().toString();
         try (ProcessCluster cluster = new ProcessCluster(directory, "128m", settings)) {
             ClusterAdmin admin = cluster.client().admin();
-            // A new cluster serves before it has activated its version, and an earlier hold would prevent that.
+            // A new cluster serves requests before it has activated its initial cluster version. Wait for that
+            // activation first, because holdUpgrade() would block it.
             await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == NEXT - 1);
             admin.holdUpgrade(PATIENCE);
             try (SteadyLoad load = new SteadyLoad(cluster.client())) {
@@ -62,7 +63,8 @@ final class RollingUpgradeIT {
                 load.stopAndCheck("to the next version and back");
             }
 
-            // Once the client, which runs this version, has left, only the hold prevents the activation.
+            // The client still runs the old version, which prevents the activation of the next version. Once the client
+            // has left, only holdUpgrade() prevents the activation.
             cluster.client().close();
             cluster.killAll();
             settings.put("patch", next);
@@ -114,7 +116,8 @@ final class RollingUpgradeIT {
         assertThat(git.getErrorStream()).hasContent("");
         assertThat(git.waitFor()).isZero();
         Path classes = ProcessMember.compilePatch(changed, directory);
-        // The relocated JGroups in the jar reads the first location. The unrelocated one, in an IDE, reads the second.
+        // The shaded copy of JGroups in the jar reads the first location. Plain JGroups, which is used in an IDE, reads
+        // the second location.
         for (String place : List.of("io/elastickv/embedded/internal/shaded", "")) {
             Path jgroups = Files.createDirectories(classes.resolve(place)).resolve("JGROUPS_VERSION.properties");
             Files.writeString(jgroups, "jgroups.version=5.9.0.Final\n");

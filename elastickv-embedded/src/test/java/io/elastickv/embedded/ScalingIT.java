@@ -43,7 +43,7 @@ final class ScalingIT {
         public void nodeReleased(String node) {
             ElastickvNode released = nodes.get(node);
             if (released != null) {
-                // The test ends and deletes the directories soon after the removal from the map.
+                // Soon after the node is removed from this map, the test ends and deletes the nodes' directories.
                 released.close();
                 nodes.remove(node);
             }
@@ -56,7 +56,8 @@ final class ScalingIT {
                 .name(name)
                 .address("127.0.0.1", number == 1 ? firstPort : FreePorts.choose())
                 .storage(StorageEngine.HEAP)
-                // Three nodes need more than 120 writes per second, which one writer may not reach on a slow disk.
+                // The cluster asks for three nodes only above 120 writes per second. On a slow disk, a single writer
+                // may not reach that rate.
                 .durability(Durability.MEMORY)
                 .replicationFactor(1)
                 .requestTimeout(PATIENCE)
@@ -83,7 +84,8 @@ final class ScalingIT {
             while (busy.get()) {
                 first.store().put(Bytes.utf8("k" + written.get() % 500), Bytes.utf8("v" + written.get()));
                 written.incrementAndGet();
-                // Limits the rate, because the average of a higher load takes longer to decay.
+                // Limit the write rate. After a higher load, the measured moving average would take longer to fall
+                // again.
                 LockSupport.parkNanos(1_000_000);
             }
         });

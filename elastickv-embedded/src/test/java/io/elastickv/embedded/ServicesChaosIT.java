@@ -106,8 +106,8 @@ final class ServicesChaosIT {
     }
 
     /**
-     * Adds enough data that a merge takes several chunks, so that both shards hold locks, intents and watch histories
-     * during the merge.
+     * Adds enough data that a merge has to move the data in several chunks. Midway through the merge, both shards then
+     * hold locks, prepared transaction writes and watch histories.
      */
     private static void addBallast(ElastickvNode node) {
         Bytes value = Bytes.copyOf(new byte[20_000]);

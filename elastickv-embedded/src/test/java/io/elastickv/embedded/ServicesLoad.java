@@ -31,8 +31,11 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Uses plain operations, a map, a watch, locks, transactions and functions through one node, and records every failure.
- * Each iteration increments shared counters, so the counters must equal the total number of iterations of all loads.
- * This class also runs with the library of commit 385b628a, and then uses only the API of that commit.
+ * Each iteration increments shared counters. In the end, each counter must equal the total number of iterations of all
+ * loads.
+ *
+ * <p>This class also runs with the old library of commit 385b628a. In that case, the class uses only the API of that
+ * commit.
  */
 final class ServicesLoad implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -44,7 +47,10 @@ final class ServicesLoad implements AutoCloseable {
     private static final Bytes TRANSFERS = Bytes.utf8("services-transfers");
     private static final Bytes LAST_TOKEN = Bytes.utf8("{services}token");
 
-    /** Counters that are written with a fence. The first counter is in the slot of the lock. */
+    /**
+     * Counters whose writes succeed only while the writer holds the lock (fenced writes). The first counter is in the
+     * same slot as the lock.
+     */
     private static final List<Bytes> FENCED = List.of(Bytes.utf8("{services}fenced"), Bytes.utf8("services-fenced"));
 
     /** Accounts in different slots of both shards. The balances add up to 0. */
@@ -99,7 +105,10 @@ final class ServicesLoad implements AutoCloseable {
         return node.coordination().withLease(TIMEOUT).mutex("services-held");
     }
 
-    /** Returns how often the contended lock has passed from a node with one library version to a node with another. */
+    /**
+     * Returns how often the contended lock has passed from a node that runs {@code fromVersion} to a node that runs
+     * {@code toVersion}.
+     */
     static long handovers(ElastickvNode node, int fromVersion, int toVersion) {
         return counters(node).get(handover(fromVersion, toVersion)).orElse(0L);
     }
@@ -197,14 +206,18 @@ final class ServicesLoad implements AutoCloseable {
                     .as("the number of calls that returned %d", result)
                     .isOne();
         } catch (OutcomeUnknownException e) {
-            // A node of the release gives up the calls that it is running when it is closed.
+            // When a node of the released version is closed, that node abandons the function calls that are still
+            // running.
             assertThat(e).hasMessageContaining("the node is closed");
             store.increment(UNKNOWN_CALLS, 1);
             callFunction();
         }
     }
 
-    /** Runs a transfer, taking turns among the kinds of transactions that this process's library offers. */
+    /**
+     * Transfers money in a transaction. Successive calls rotate through the kinds of transactions that the loaded
+     * library version offers.
+     */
     private void transferInTurn() {
         long kind = libraryVersion() >= ClusterVersion.THIRD ? completed.get() % 3 : 0;
         if (kind == 0) {

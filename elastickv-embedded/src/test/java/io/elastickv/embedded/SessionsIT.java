@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what lock sessions provide: many tickets, ephemeral entries, observed elections and the admin calls. */
+/**
+ * Tests the features that build on lock sessions: holding many lock requests (tickets) at once, ephemeral entries,
+ * observing elections, and the admin calls.
+ */
 final class SessionsIT extends ServicesFixture {
     private static final Duration LONG_LEASE = Duration.ofHours(1);
 
@@ -66,7 +69,8 @@ final class SessionsIT extends ServicesFixture {
         assertThat(mutex.tryAcquireAsync(1, Duration.ofMillis(20)).get()).isEmpty();
         holder.closeAsync().get();
         last.get().close();
-        // A request that has timed out waits only briefly for its ticket to be removed.
+        // After a lock request has timed out, the request waits only briefly for its entry in the wait queue to be
+        // removed.
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(locks("cancelled")).isEmpty());
     }
@@ -168,7 +172,8 @@ final class SessionsIT extends ServicesFixture {
     void theEphemeralValuesOfANodeThatIsCutOffDisappearUnlessTheyWereReplaced() throws Exception {
         Coordination dying = cluster.node(2).coordination().withLease(Duration.ofSeconds(2));
         Watch<Bytes, Bytes> watch = client.watch(b("{w}gone"));
-        // The cursor precedes the write, because the short lease can also end during a stall of the machine.
+        // Take the watch cursor before the write. If the machine stalls, the short lease could end and remove the entry
+        // before a later cursor is taken.
         WatchCursor start = watch.now();
         EphemeralEntry entry = dying.putEphemeral(b("{w}gone"), b("v"));
         dying.putEphemeralAsync(b("{w}kept"), b("v")).get();

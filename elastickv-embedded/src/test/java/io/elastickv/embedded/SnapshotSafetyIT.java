@@ -48,7 +48,8 @@ final class SnapshotSafetyIT {
     /** Writes until the other replicas have compacted their logs beyond the last entry of replica {@code away}. */
     private static void leaveBehind(LocalCluster cluster, int away) {
         int present = (away + 1) % 3;
-        // A transport may retransmit the entries that the leader sends before it notices the absence.
+        // First wait until the other nodes have noticed that the node is away. Entries that the leader sends before
+        // then could be retransmitted to the node later.
         for (int other : List.of(present, (away + 2) % 3)) {
             Awaitility.await("the absence is noticed")
                     .atMost(Duration.ofSeconds(30))
@@ -155,7 +156,10 @@ final class SnapshotSafetyIT {
         }
     }
 
-    /** After a crash between writing a checkpoint and truncating the log, replay must skip the checkpoint's entries. */
+    /**
+     * A node can crash after writing a checkpoint but before truncating the log. At the restart, the node must not
+     * replay the entries that the checkpoint already contains.
+     */
     @Test
     void entriesInACheckpointAreNotAppliedAgainAfterARestart() {
         try (LocalCluster cluster = withCheckpoints()) {

@@ -6,8 +6,9 @@ import java.util.ServiceLoader;
 /**
  * Selects the replication engine of a test cluster, so that the same tests run against every engine.
  *
- * <p>The module of another engine registers an implementation for {@link ServiceLoader} in its test resources. In that
- * module, every {@link LocalCluster} and every cluster of processes then uses that engine by default.
+ * <p>To test another engine, that engine's module registers an implementation of this interface for
+ * {@link ServiceLoader} in its test resources. In that module, every {@link LocalCluster} and every cluster of
+ * processes then uses the registered engine by default.
  */
 public interface TestEngine {
 
@@ -19,7 +20,9 @@ public interface TestEngine {
         return ServiceLoader.load(TestEngine.class).findFirst().orElse(BUILT_IN);
     }
 
-    /** Returns whether the engine under test is the default engine, which alone can split and merge shards. */
+    /**
+     * Returns whether the engine under test is the default engine. Only the default engine can split and merge shards.
+     */
     static boolean isBuiltIn() {
         return underTest() == BUILT_IN;
     }

@@ -50,8 +50,8 @@ final class TlsIT {
                 certify(i, after);
                 load.awaitProgress();
             }
-            // The restarted node trusts only the new certificate authority, so the other nodes must have reloaded both
-            // their certificates and their trust stores.
+            // The restarted node trusts only the new certificate authority. A connection therefore works only if the
+            // other nodes have reloaded both certificates and trust stores.
             cluster.stop(1);
             ElastickvNode back = cluster.restart(1);
             back.awaitReady(PATIENCE);

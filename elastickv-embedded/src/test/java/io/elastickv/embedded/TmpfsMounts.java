@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Mounts small in-memory file systems. Only root may mount them, so the test is skipped with a message for other users.
+ * Mounts small in-memory file systems. Only root may mount file systems, so for other users the test is skipped with a
+ * message.
  */
 final class TmpfsMounts implements AutoCloseable {
 

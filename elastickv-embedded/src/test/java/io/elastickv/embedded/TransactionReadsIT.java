@@ -289,7 +289,8 @@ final class TransactionReadsIT extends ServicesFixture {
             long id = writes.size();
             CompletableFuture<Long> write = inThread(() -> map.put("p", id, id));
             writes.add(write);
-            // The write ends at once unless the attempt has locked the range.
+            // If the transaction attempt has locked the range, the write blocks. Otherwise, the write completes at
+            // once.
             return write.copy()
                     .completeOnTimeout(0L, 500, TimeUnit.MILLISECONDS)
                     .join();

@@ -166,7 +166,8 @@ final class TransactionsIT extends ServicesFixture {
     void aBodyThatOutlastsTheTimeoutIsToldSo() {
         AtomicBoolean started = new AtomicBoolean();
         Throwable failure = null;
-        // A short timeout can end before the body starts, which is a different error.
+        // A short timeout can expire before the transaction's code has started, and the call then fails with a
+        // different error.
         for (long millis = 1; !started.get() && millis < 5_000; millis *= 2) {
             Duration timeout = Duration.ofMillis(millis);
             failure = catchThrowable(() -> node.store().withTimeout(timeout).transact(tx -> {

@@ -20,9 +20,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures how long a shard accepts no writes after its leader is killed, isolated or paused. An unaffected client
- * measures the time from the fault until a write that started after the fault is acknowledged. Five processes run in
- * network namespaces with the default settings. {@code -Delastickv.rounds} sets the number of repetitions.
+ * Measures how long a shard accepts no writes after its leader is killed, isolated or paused. The measurement runs on a
+ * client that the fault does not affect. It starts at the fault, and ends when the first write that was sent after the
+ * fault is acknowledged.
+ *
+ * <p>Five processes run in network namespaces with the default settings. {@code -Delastickv.rounds} sets the number of
+ * repetitions.
  */
 @Tag("netns")
 @Tag("soak")

@@ -97,7 +97,10 @@ final class UpgradeFromReleaseIT {
         }
     }
 
-    /** Nodes of the release have stored the entries, and the refused deletes must have had no effect. */
+    /**
+     * Checks that range reads find the entries that nodes of the old release stored. The range deletes that were
+     * refused earlier must not have removed any entry.
+     */
     private static void assertRangesFindTheOldEntries(DistributedMap<String, String> orders) {
         KeyRange<String, String> ann = orders.range().startingWith("{ann}");
         assertThat(ann.reversed().list(2)).containsExactly(Map.entry("{ann}3", "tea"), Map.entry("{ann}2", "tea"));
@@ -108,15 +111,17 @@ final class UpgradeFromReleaseIT {
     }
 
     /**
-     * Replaces the members one at a time. The load runs on the client throughout, and on every member except while that
-     * member is being replaced. The client holds one lock from before the first restart until after the activation.
+     * Upgrades the members one at a time under load. The load runs on the client the whole time. The load also runs on
+     * each member, except while that member is being replaced. The client holds one lock from before the first restart
+     * until the new cluster version is active.
      *
      * @param beforeEachRestart runs while at least one member still runs the release
      */
     private static void upgradeUnderLoad(ProcessCluster cluster, Runnable beforeEachRestart) throws Exception {
         ElastickvNode client = cluster.client();
         ClusterAdmin admin = client.admin();
-        // The hold delays the activation until the load runs on the last member again.
+        // Holding the upgrade keeps the new cluster version inactive until the load is running on the last upgraded
+        // member again.
         admin.holdUpgrade(PATIENCE);
         Grant held = ServicesLoad.heldLock(client).tryAcquire(PATIENCE).orElseThrow();
         CompletableFuture<Grant> successor = ServicesLoad.heldLock(client).acquireAsync();
@@ -181,7 +186,10 @@ final class UpgradeFromReleaseIT {
         assertThat(answers).map(CompletableFuture::join).containsOnly("progressed");
     }
 
-    /** The holder and the waiter both asked for the lock while all members ran the release. */
+    /**
+     * Checks that a lock passes from its holder to a waiter. Both requested the lock while all members still ran the
+     * old release.
+     */
     private static void assertLockPassesToItsWaiter(KeyValueStore store, Grant held, CompletableFuture<Grant> successor)
             throws Exception {
         Bytes key = Bytes.utf8("written-by-the-holder");

@@ -33,8 +33,10 @@ import org.junit.jupiter.api.Test;
 final class WaitQueuesIT extends ServicesFixture {
 
     /**
-     * A transaction that has prepared to set a key to 100, and that commits when it is closed. Heartbeats do not
-     * protect a transaction that blocks others, so the transaction keeps preparing an empty intent in the next slot.
+     * A transaction that has prepared a write of 100 to a key, and that commits when {@code close} is called.
+     *
+     * <p>A transaction that blocks other requests can be aborted even if it sends heartbeats. To stay alive, this
+     * transaction shows progress by repeatedly preparing an empty write in the next slot.
      */
     private final class Prepared implements AutoCloseable {
         private final ScheduledExecutorService progress = Executors.newSingleThreadScheduledExecutor();
@@ -49,7 +51,8 @@ final class WaitQueuesIT extends ServicesFixture {
                     SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
             assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
                     .isEqualTo(new CommandResult.BatchDone(true, List.of()));
-            // After a stall of the log, the next prepare must arrive before the resolver's next pass.
+            // Prepare often. Even after the log has stalled, the next prepare must arrive before the resolver looks for
+            // abandoned transactions again.
             var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 50, TimeUnit.MILLISECONDS);
         }
 
@@ -82,7 +85,8 @@ final class WaitQueuesIT extends ServicesFixture {
         }
         List<Long> results = increments.stream().map(CompletableFuture::join).toList();
         assertThat(results).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
-        // The queue exists only in the leader's memory, so the order holds only within one term.
+        // The wait queue exists only in the leader's memory, so the order of the waiting requests is guaranteed only
+        // within one Raft term.
         if (termOf(key) == term) {
             assertThat(results).isSorted();
         }
@@ -103,8 +107,9 @@ final class WaitQueuesIT extends ServicesFixture {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
-            // The leader's last answer is due 250 ms before the deadline. A stall at that moment makes the outcome
-            // unknown, so each node sends two writes whose deadlines are far apart.
+            // The leader sends its final answer 250 ms before a write's deadline. If the machine stalls at that moment,
+            // the write ends with an unknown outcome. Each node therefore sends two writes with very different
+            // deadlines, so that one stall does not affect both.
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
                     .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
                             .map(timeout ->
@@ -157,7 +162,10 @@ final class WaitQueuesIT extends ServicesFixture {
         assertThat(increments).extracting(CompletableFuture::join).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
     }
 
-    /** The transactions do not conflict with each other, so some of them have intents in each shard at all times. */
+    /**
+     * The transactions do not conflict with each other, so they run concurrently. At every moment, each shard therefore
+     * has prepared writes of some transaction.
+     */
     @Test
     void clearIsNotStarvedByTransactionsThatOnlyWrite() {
         AtomicBoolean running = new AtomicBoolean(true);

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how much memory the history of watches uses, how long it is kept, and that backups omit it. */
+/**
+ * Tests the change history that is kept for watches. The tests cover the history's memory use and retention time, and
+ * check that backups omit the history.
+ */
 @Timeout(180)
 final class WatchHistoryIT {
     private static final Bytes VALUE = Bytes.copyOf(new byte[32 << 10]);
@@ -74,7 +77,8 @@ final class WatchHistoryIT {
                 .startAndAwaitReady()) {
             // Earlier cluster versions cannot limit the history.
             cluster.running().forEach(ServicesFixture::awaitThirdVersion);
-            // The nodes of one JVM count each other's data, so each value counts three times.
+            // The three nodes run in one JVM, and each node's memory check counts the data of all three. Each value
+            // therefore counts three times.
             long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / 3 / VALUE.length();
             DistributedMap<Long, Bytes> watched = mapOf(cluster.node(0), "watched");
             WatchCursor old = watched.watch().now();
@@ -110,7 +114,8 @@ final class WatchHistoryIT {
             cluster.running().forEach(ServicesFixture::awaitThirdVersion);
             ElastickvNode node = cluster.node(0);
             long fitting = (MemoryLimits.heapDataBytes(SMALL_MEMORY) - StoredBytes.HEAP.total()) / VALUE.length();
-            // The nodes of one JVM count each other's data. A second copy of shard 0 fits only without the history.
+            // All nodes run in one JVM, and each node's memory check counts the data of all nodes. With this much data,
+            // a second replica of shard 0 fits only if the watch history is dropped.
             keysOfShard(node, 0)
                     .limit(fitting * 43 / 100)
                     .forEach(key -> node.store().put(key, VALUE));
@@ -171,7 +176,7 @@ final class WatchHistoryIT {
             map.clear();
             assertThat(historyBytes(cluster)).isGreaterThan(200 * 256);
 
-            // A running node distrusts a large jump of its clock, so the time passes while the node is stopped.
+            // Advance the clock while the node is stopped, because a running node does not trust a large clock jump.
             cluster.stop(0);
             cluster.advanceClocks(Duration.ofMinutes(16));
             cluster.restart(0).awaitReady(PATIENCE);

@@ -143,7 +143,8 @@ final class WatchIT extends ServicesFixture {
                 assertThat(live.next().value()).isEqualTo(i);
             }
             merged.join();
-            // The next poll then has to renew the registration, which also joins histories.
+            // After this much time, the subscriber's next poll must renew the watch's registration. The renewal also
+            // joins the watch histories of the merged shards.
             letTimePass(Duration.ofSeconds(31));
             letTimePass(Duration.ofSeconds(31));
             while (!written.isEmpty()) {
@@ -203,7 +204,8 @@ final class WatchIT extends ServicesFixture {
         Map<Long, Long> mirror = new HashMap<>();
         try (var reader = new Reader<>(map.watch().withState())) {
             assertThat(reader.next().kind()).isEqualTo(Change.Kind.RESET);
-            // Performs one write for every four events, which adds 25 MiB to a shard that retains 16 MiB of history.
+            // Performs one write for every four events. The writes add 25 MiB of watch history to a shard that retains
+            // only 16 MiB.
             int events = 0;
             for (var change = reader.next(); change.kind() != Change.Kind.SYNCED; change = reader.next()) {
                 assertThat(change.kind()).isEqualTo(Change.Kind.PUT);

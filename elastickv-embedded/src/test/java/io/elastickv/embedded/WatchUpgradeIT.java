@@ -41,7 +41,8 @@ final class WatchUpgradeIT {
 
             cluster.stop(0);
             version.set(ClusterVersion.THIRD);
-            // The time makes the next poll renew the registration, which switches the history to blocks.
+            // After this much time, the subscriber's next poll renews the watch's registration. The renewal switches
+            // the watch history to the newer storage format, which uses blocks.
             cluster.advanceClocks(Duration.ofSeconds(90));
             cluster.restart(0).awaitReady(PATIENCE);
             DistributedMap<String, Long> after = numbers(cluster.node(0), "m");

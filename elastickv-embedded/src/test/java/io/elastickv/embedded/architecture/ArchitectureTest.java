@@ -175,8 +175,9 @@ final class ArchitectureTest {
     }
 
     /**
-     * The default JCTools queues use {@code Unsafe}, which newer JVMs refuse without a flag, and a node with heap
-     * storage must run without flags. Each of those queues has a variant that does not use {@code Unsafe}.
+     * Checks that the code uses only the JCTools queues that work without {@code Unsafe}. Newer JVMs refuse
+     * {@code Unsafe} unless a flag is set, and a node with heap storage must run without flags. Each default JCTools
+     * queue uses {@code Unsafe}, but has a variant that does not.
      */
     @Test
     void noQueueNeedsUnsafe() {

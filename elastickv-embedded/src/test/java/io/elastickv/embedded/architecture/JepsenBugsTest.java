@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the patches with which the Jepsen tests inject bugs still apply to this module's sources. */
+/**
+ * The Jepsen tests inject bugs by applying patches. This test checks that the patches still apply to this module's
+ * sources.
+ */
 final class JepsenBugsTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

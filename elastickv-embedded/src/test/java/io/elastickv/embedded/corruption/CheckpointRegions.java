@@ -39,8 +39,8 @@ final class CheckpointRegions {
             for (String name : all.manifest(age + ", manifest", manifests.get(i))) {
                 Path file = directory.resolve(name);
                 if (seen.add(name) && Files.exists(file)) {
-                    // A file that both checkpoints share is attributed to the newest checkpoint. Corrupting the file
-                    // affects both.
+                    // A file that both checkpoints share is listed under the newer checkpoint, although corrupting the
+                    // file affects both checkpoints.
                     all.file(age + (name.endsWith(".sessions") ? ", sessions" : ", bucket"), file);
                 }
             }

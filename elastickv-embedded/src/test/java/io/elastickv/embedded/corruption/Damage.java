@@ -65,8 +65,9 @@ public final class Damage {
     }
 
     /**
-     * Restores the original file if it belongs to a checkpoint and is still corrupt. A node keeps corrupt checkpoint
-     * files until they are replaced, but the next corruption must be the only one. The node must be stopped.
+     * Undoes the corruption if the corrupted file belongs to a checkpoint and is still corrupt. A node keeps a corrupt
+     * checkpoint file until the checkpoint is replaced, but each test run must have exactly one corruption. The node
+     * must be stopped.
      */
     public void undoInCheckpoint() throws IOException {
         boolean checkpoint = region.kind().contains("checkpoint");

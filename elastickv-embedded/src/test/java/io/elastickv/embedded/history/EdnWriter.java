@@ -10,10 +10,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a history in Jepsen's EDN format, with one map per line, ordered by time. Each operation produces an
- * {@code :invoke} line and an {@code :ok}, {@code :fail} or {@code :info} line. The value of a compare-and-set is
- * {@code [expected new]}. A compare-and-set that did not match is a {@code :fail} with {@code :error :mismatch}. An
- * absent key is {@code nil}.
+ * Writes a history in Jepsen's EDN format, with one map per line, ordered by time.
+ *
+ * <ul>
+ *   <li>Each operation produces two lines: {@code :invoke}, and later one of {@code :ok}, {@code :fail} and
+ *       {@code :info}.
+ *   <li>The value of a compare-and-set is {@code [expected new]}.
+ *   <li>A compare-and-set that did not match is a {@code :fail} with {@code :error :mismatch}.
+ *   <li>The value of an absent key is {@code nil}.
+ * </ul>
  */
 public final class EdnWriter {
 

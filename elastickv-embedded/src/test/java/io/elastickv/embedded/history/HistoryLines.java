@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes operations as text lines, to collect histories from processes that may be killed at any time. Each operation
- * is written twice: with an unknown outcome when it starts, and with its result when it ends. The histories of several
- * processes on one machine can be merged, because on Linux all processes share the clock of {@link System#nanoTime()}.
+ * is written twice: at the start with an unknown outcome, and at the end with the result.
+ *
+ * <p>The histories of several processes on one machine can be merged, because on Linux all processes share the clock of
+ * {@link System#nanoTime()}.
  */
 public final class HistoryLines {
 

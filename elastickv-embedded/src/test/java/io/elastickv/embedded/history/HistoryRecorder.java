@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the operations of clients. The recorder is thread-safe, but each client must be used by one thread at a time.
- * Timestamps come from {@link System#nanoTime()}. They are taken before an operation is submitted and after its result
- * arrives, so the recorded interval always contains the real operation.
+ *
+ * <p>Each operation gets two timestamps from {@link System#nanoTime()}: one before the operation is submitted, and one
+ * after the result arrives. The recorded interval therefore always contains the real operation.
  */
 public final class HistoryRecorder {
 
     /**
-     * Receives each operation twice: with an unknown outcome when it starts, and again when it ends. Must be
-     * thread-safe.
+     * Receives each operation twice: at the start with an unknown outcome, and at the end with the result.
+     * Implementations must be thread-safe.
      */
     @FunctionalInterface
     public interface Journal {
@@ -128,7 +129,10 @@ public final class HistoryRecorder {
             end(value, null, Outcome.OK);
         }
 
-        /** Records whether a compare-and-set wrote its value, or whether a deleted key existed. */
+        /**
+         * Records the result of the call. For a compare-and-set, {@code answer} says whether the value was written. For
+         * a delete, {@code answer} says whether the key existed.
+         */
         public void done(boolean answer) {
             end(value, answer, Outcome.OK);
         }

@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a history of register operations is linearizable (Herlihy and Wing 1990). Registers are independent,
- * so each key is checked separately (the locality property). The search is the algorithm of Wing and Gong (1993) in
- * Lowe's just-in-time form (2017); see {@link Search}. The number of steps and the time are limited. If a limit is
- * reached, the checker returns {@link Verdict.Answer#UNDECIDED} instead of guessing.
+ * so each key is checked separately (the locality property). {@link Search} implements the algorithm of Wing and Gong
+ * (1993) in Lowe's just-in-time form (2017).
+ *
+ * <p>The checker limits the number of search steps and the running time. If a limit is reached, the checker returns
+ * {@link Verdict.Answer#UNDECIDED} instead of guessing.
  */
 public final class LinearizabilityChecker {
 
@@ -46,7 +48,10 @@ public final class LinearizabilityChecker {
         this.initial = initial;
     }
 
-    /** Checks the history. A violation on any key takes precedence over an undecided key. */
+    /**
+     * Checks the history. If one key shows a violation and the check of another key is undecided, the verdict reports
+     * the violation.
+     */
     public Verdict check(Collection<Operation> history) {
         Map<String, List<Operation>> byKey = new LinkedHashMap<>();
         for (Operation operation : history) {
@@ -82,7 +87,8 @@ public final class LinearizabilityChecker {
     }
 
     private Verdict violation(String key, List<Operation> operations, Operation stuck) {
-        // Operations that were invoked after the unexplained operation returned cannot explain its result.
+        // The search got stuck at one operation whose result it cannot explain. Operations that started after that
+        // operation returned cannot have influenced the result.
         List<Operation> prefix = new ArrayList<>();
         for (Operation operation : operations) {
             if (operation.invokedNanos() <= stuck.returnedNanos()
@@ -120,9 +126,9 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Shrinks a counterexample by removing ever smaller ranges of operations that the contradiction does not need.
-     * Keeps every write that a remaining operation refers to. Shrinking has a time limit, so the result may not be
-     * minimal.
+     * Shrinks a counterexample, which is a history that is not linearizable. The method tries to remove ranges of
+     * operations, first large ranges and then smaller ranges, as long as the rest stays non-linearizable. Every write
+     * that a remaining operation refers to is kept. Shrinking has a time limit, so the result may not be minimal.
      */
     private List<Operation> shrink(List<Operation> operations) {
         long deadlineNanos = System.nanoTime() + MAX_SHRINK_NANOS;
@@ -149,8 +155,8 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Drops the results of deletes where the contradiction does not need them. A delete that reports whether the key
-     * existed prevents the removal of writes.
+     * Erases the result of each delete (whether the key existed), if the history stays non-linearizable without that
+     * result. This helps to shrink a counterexample, because a delete with a result prevents writes from being removed.
      */
     private List<Operation> withoutAnswersOfDeletes(List<Operation> operations, long deadlineNanos) {
         List<Operation> quiet = new ArrayList<>();
@@ -170,8 +176,8 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Returns the operations without those from {@code from} to {@code to}, but keeps any that a remaining operation
-     * refers to.
+     * Returns a copy of the list without the operations at the positions from {@code from} to {@code to}. An operation
+     * in that range is kept if a remaining operation refers to it.
      */
     private static List<Operation> without(List<Operation> operations, int from, int to) {
         List<Operation> kept = new ArrayList<>(operations.subList(0, from));
@@ -179,7 +185,8 @@ public final class LinearizabilityChecker {
         boolean anyWriteMatters = false;
         Set<String> seen = new HashSet<>();
         for (Operation operation : kept) {
-            // These results depend on a value that the register did not hold, so any write may be the cause.
+            // These results say only that the register did not hold a certain value. Any write could have caused such a
+            // result.
             anyWriteMatters |= isRefusal(operation) || (operation.kind() == Kind.DELETE && operation.answer() != null);
             if (operation.kind() == Kind.READ) {
                 seen.add(String.valueOf(operation.value()));

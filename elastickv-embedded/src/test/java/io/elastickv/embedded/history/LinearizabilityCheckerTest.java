@@ -185,7 +185,10 @@ final class LinearizabilityCheckerTest {
                 .doesNotContain("later");
     }
 
-    /** The counterexample must also keep a write that is needed only by another operation in the same removed range. */
+    /**
+     * Tests the shrinking of a counterexample. When a range of operations is removed, one operation in the range may
+     * have to stay. A write in the same range that this operation needs must then stay too.
+     */
     @Test
     void keepsWhatTheCounterexampleRefersTo() {
         Verdict verdict = assertViolation(

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the register
  * @param expected for a compare-and-set, the value that the register had to hold
  * @param value for a read, the value returned; for a write or compare-and-set, the value to write
- * @param answer for a completed compare-and-set, whether it wrote; for a completed delete, whether the key existed, or
- *     null if the client did not receive that information
+ * @param answer for a completed compare-and-set, whether the value was written. For a completed delete, whether the key
+ *     existed; null if the client did not receive that information.
  * @param outcome how the operation ended
  * @param invokedNanos when the client started the operation
  * @param returnedNanos when the client learned the outcome or stopped waiting; {@link Long#MIN_VALUE} if neither

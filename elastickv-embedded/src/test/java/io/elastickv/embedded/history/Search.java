@@ -19,22 +19,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The search processes invocations and returns in time order, and tracks every configuration that the register may
  * be in. A configuration consists of the register's value and the set of in-flight operations that have already taken
- * effect. Operations take effect as late as possible (Lowe's just-in-time linearization, "Testing for linearizability",
- * 2017, section 4). When an operation returns, the search extends each configuration in which that operation has not
- * taken effect. The extensions are all sequences of in-flight operations that end with the returning operation.
+ * effect.
+ *
+ * <p>Operations take effect as late as possible (Lowe's just-in-time linearization, "Testing for linearizability",
+ * 2017, section 4). When an operation returns, that operation must have taken effect. For each configuration in which
+ * it has not, the search tries every sequence of in-flight operations that ends with the returning operation.
  *
  * <p>Configurations are memoized, and are pruned using two facts about registers:
  *
  * <ul>
  *   <li>An operation that changes nothing, and whose result matches the current value, can take effect immediately.
- *   <li>An operation with an unknown outcome never has to take effect. If two configurations differ only in such
- *       operations, the configuration that has used a subset of them can do everything that the other can. Such an
- *       operation also does not have to take effect until an in-flight operation depends on it.
+ *   <li>An operation with an unknown outcome may never take effect, so the search applies it only when an in-flight
+ *       operation depends on it. Suppose that two configurations differ only in the unknown operations that they have
+ *       applied. If configuration A has applied a subset of those that B has applied, A can do everything that B can.
  * </ul>
  */
 final class Search {
 
-    /** A possible state of the register. Each bit stands for the slot of an in-flight operation. */
+    /**
+     * A possible state of the register. In the bit sets, each bit stands for one in-flight operation, identified by its
+     * position in the table of in-flight operations.
+     */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
     /** The key under which configurations are memoized. */
@@ -115,7 +120,10 @@ final class Search {
         return Verdict.Answer.LINEARIZABLE;
     }
 
-    /** Returns the operations, except those that had no effect and returned no result. */
+    /**
+     * Returns the operations that matter for the search. An operation is left out if it had no effect and also returned
+     * no result.
+     */
     private List<Operation> relevant() {
         List<Operation> relevant = new ArrayList<>();
         for (Operation operation : operations) {
@@ -148,8 +156,8 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // Visits the configurations that have used the fewest unknown operations first, because they subsume the
-        // others.
+        // Visit first the configurations that have applied the fewest operations with an unknown outcome. Such a
+        // configuration can still apply the other operations later, which makes the other configurations redundant.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();

@@ -15,8 +15,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks strict serializability as Elle does, by searching for a cycle in the dependency graph. Each transaction writes
- * its own number, and writes only to keys that it has read. The order of each key's versions is therefore known.
+ * Checks strict serializability by searching for a cycle in the dependency graph, as the Elle checker does.
+ *
+ * <p>Each transaction writes its own number as the value, and reads every key before writing that key. Each write
+ * therefore identifies the version that it replaced, so the order of each key's versions is known.
  */
 public final class SerializabilityChecker {
     /**
@@ -84,7 +86,10 @@ public final class SerializabilityChecker {
         }
     }
 
-    /** Searches for a cycle with a topological sort. The nodes that remain are in a cycle or reachable from a cycle. */
+    /**
+     * Searches for a cycle with a topological sort. Any graph node that the sort cannot place is in a cycle or is
+     * reachable from a cycle.
+     */
     private Optional<String> findCycle() {
         Queue<Object> free = new ArrayDeque<>(successors.keySet());
         free.removeIf(predecessors::containsKey);

@@ -120,7 +120,7 @@ class BackupFileTest {
                         "0000000000000000",
                         "63",
                         "7468726565",
-                        // trailer: the totals, then the position at which each shard was cut
+                        // The trailer holds the totals, followed by the log position at which each shard was backed up.
                         "454b5642",
                         "00000002",
                         "0000000000000002",
@@ -269,7 +269,8 @@ class BackupFileTest {
                     .isInstanceOf(UncheckedIOException.class)
                     .hasMessageContaining("no space left on the device");
             if (files.files().contains(TARGET)) {
-                // Only the last operation, which makes the file's name durable, can fail and leave the file in place.
+                // A failed export normally leaves no file. The exception is a failure of the last file operation, which
+                // makes the file's name durable.
                 assertThat(i).isEqualTo(operations - 1);
                 assertThat(read(files)).hasSize(3);
             } else {

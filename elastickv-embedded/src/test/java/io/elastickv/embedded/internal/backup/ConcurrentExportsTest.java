@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.PriorityQueue;
 import org.junit.jupiter.api.Test;
 
-/** Tests, on virtual time, the order in which concurrent exports take their cuts and open their views. */
+/**
+ * Tests, on virtual time, the order of the steps of concurrent backup exports. Each export first fixes a log position
+ * in every shard (a cut), and opens a snapshot view at that position.
+ */
 final class ConcurrentExportsTest {
     private static final long MILLI = 1_000_000;
 

@@ -97,7 +97,10 @@ class CutTakerTest {
         return take(30 * SECOND, 30 * SECOND);
     }
 
-    /** Takes a cut with short timeouts, for the tests that expect a timeout to expire. */
+    /**
+     * Takes a cut (the log position of each shard for a backup) with short timeouts. Used by the tests that expect a
+     * timeout to expire.
+     */
     private Cut takeBriefly() throws Exception {
         return take(SECOND / 5, SECOND);
     }

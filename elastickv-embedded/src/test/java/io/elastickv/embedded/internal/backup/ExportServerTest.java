@@ -183,7 +183,10 @@ class ExportServerTest {
         return answer.reason();
     }
 
-    /** Freezes and releases the shard, and confirms that n1 is the leader. */
+    /**
+     * Pauses the shard's writes and resumes them, as an export does to fix the backup's contents. Also confirms that n1
+     * is the leader.
+     */
     private void cut() {
         ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();
         Answer released = ask(RpcMethods.BACKUP_RELEASE, 0);
@@ -235,7 +238,10 @@ class ExportServerTest {
         assertThat(fetchRefused()).contains("unknown or has expired");
     }
 
-    /** Sends a fetch that reaches the writer when the writer has completed only its first step. */
+    /**
+     * Sends a request for backup data. The request arrives when the task that produces the data has completed only its
+     * first step.
+     */
     private ByteBuffer fetchBeforeTheWriter() {
         Answer answer = ask(RpcMethods.BACKUP_FETCH, 0);
         Runnable begin = writerTasks.poll();

@@ -57,8 +57,8 @@ class ExporterTest {
     }
 
     /**
-     * Simulates the leaders. Node n1 grants its part of the cut and then stops responding. Node n0 is slow to deliver
-     * each block.
+     * Simulates the shard leaders during a backup export. Node n1 agrees to export its shard, and then stops
+     * responding. Node n0 is slow to deliver each block of data.
      */
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));

@@ -280,8 +280,8 @@ class CodecTest {
     }
 
     /**
-     * Decodes every prefix of {@code good}, and random mutations. Any input that decodes must encode to the same bytes,
-     * because each value has exactly one encoding.
+     * Decodes every prefix of {@code good}, and random mutations of {@code good}. If an input decodes successfully,
+     * encoding the result must reproduce the input, because each value has exactly one encoding.
      */
     private static <T> void damage(
             long seed, Random random, byte[] good, Function<byte[], T> decode, Function<T, byte[]> encode) {

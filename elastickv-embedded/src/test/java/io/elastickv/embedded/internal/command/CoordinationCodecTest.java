@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Pins the encodings of the messages of locks. Each encoding starts with its type code. */
+/** Checks that the byte encodings of the lock messages never change. Each encoding starts with its type code. */
 final class CoordinationCodecTest {
     private static final String SESSION = " fffffffffffffffe ";
     private static final String TICKET_ID = " 0000000000000003 ";

@@ -7,7 +7,10 @@ import io.elastickv.embedded.internal.codec.Writable;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes of the commands and queries on key ranges. {@link CodecTest} decodes and damages the same samples. */
+/**
+ * Checks that the byte encodings of the commands and queries on key ranges never change. {@link CodecTest} uses the
+ * same samples to test decoding, also of corrupted bytes.
+ */
 final class RangeCodecTest {
 
     private static final String KEYS = "0161" + "01" + "0162";

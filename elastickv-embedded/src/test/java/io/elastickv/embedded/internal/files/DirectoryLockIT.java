@@ -100,7 +100,8 @@ class DirectoryLockIT {
                 file.force(false);
                 Files.copy(directory.resolve("lock"), parent.resolve("copy"));
                 assertThat(intrude()).isEqualTo("taken");
-                // The intruder has exited, so the lock is free again. The directory must still count as lost.
+                // The other process has exited, so the directory's lock is free again. The original owner must still
+                // treat the directory as lost.
                 lock.renew();
                 assertThatThrownBy(() -> file.force(false)).isInstanceOf(DirectoryLostException.class);
                 assertThatThrownBy(() -> file.write(ByteBuffer.wrap(new byte[3]), 3))

@@ -72,8 +72,8 @@ public final class FaultyFiles implements NodeFiles {
     }
 
     /**
-     * Makes a future operation complete only partly, and all later operations fail. {@code number} counts from 0, which
-     * is the next operation.
+     * Simulates a crash at a future file operation. That operation completes only partly, and all later operations
+     * fail. {@code number} selects the operation; 0 is the next operation.
      */
     public synchronized FaultyFiles crashAt(int number, Random howFar) {
         faultAt = operations + number;

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 class GuardedFilesTest {
 
     /**
-     * A completed sync must be reported as successful. The log's writer cannot be notified later, and would otherwise
-     * have to stop.
+     * A sync that has completed must be reported as successful, even if the heap runs out directly afterwards. The
+     * log's writer cannot learn the result later, so a reported failure would force the writer to stop.
      */
     @Test
     void whatIsSyncedCountsAlthoughTheHeapWasFullAfterwards() throws IOException {

@@ -28,8 +28,8 @@ class SystemFilesTest {
     }
 
     /**
-     * Windows refuses to open a directory. A ZIP file system stands in for Windows here, because neither has POSIX
-     * permissions.
+     * Tests a file system that cannot open a directory in order to sync it, as on Windows. A ZIP file system stands in
+     * for Windows, because both lack POSIX permissions.
      */
     @Test
     void whereDirectoriesCannotBeOpenedTheyNeedNoSync() throws IOException {

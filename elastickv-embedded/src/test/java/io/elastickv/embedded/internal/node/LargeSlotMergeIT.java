@@ -92,7 +92,7 @@ final class LargeSlotMergeIT {
                 ElastickvNode client = cluster.startClient("client")) {
             KeyValueStore store = client.store().withTimeout(PATIENCE);
             awaitVersion(client, ClusterVersion.CURRENT);
-            // Otherwise, the planner could split a shard to spread the load of the busy slot.
+            // Without this setting, the planner could split a shard in order to spread the load of the busy slot.
             client.admin().setAutomation(Automation.OFF, PATIENCE);
             fill(store, MANY_KEYS, 20);
             CompletableFuture<?> merge =
@@ -189,7 +189,10 @@ final class LargeSlotMergeIT {
         }
     }
 
-    /** Waits for less than the minute after which an unfinished copy is discarded. */
+    /**
+     * Waits until the node's partial copy of a slot meets the condition. The timeout is less than a minute, because the
+     * node discards an unfinished copy after a minute.
+     */
     private static void awaitCopy(EmbeddedNode node, Predicate<PartialCopy> expected) {
         Awaitility.await()
                 .atMost(SplitCluster.PATIENCE)

@@ -146,7 +146,8 @@ final class MergeIT {
             crashAll(cluster);
             assertOwnersCount(cluster, counts);
             for (EmbeddedNode node : nodes(cluster)) {
-                // The checkpoints contain the handed-over slots, and versions that are higher than the log index.
+                // The checkpoints now contain the slots that the merge moved, and entry versions that are higher than
+                // the log index.
                 awaitCheckpoint(node, 0);
                 awaitCheckpoint(node, 1);
             }
@@ -170,7 +171,10 @@ final class MergeIT {
         }
     }
 
-    /** No shard serves the slots during the transfer, so the transfer must not wait for the placement driver. */
+    /**
+     * While a merge transfers slots, no shard serves those slots. The old owner must therefore send the slots at once,
+     * without waiting for the component that coordinates merges (the placement driver).
+     */
     @Test
     void whatIsGivenIsSentAtOnceToWhoTakesItIn() {
         // The slots are sent only once, so the leaders must keep their roles even if the machine stalls.
@@ -244,7 +248,9 @@ final class MergeIT {
     }
 
     /**
-     * A shard that was merged away has no leader, and the catalog leader does not contact a node that is not a member.
+     * A returning node must learn from the other nodes that its shard was merged into another shard. The merged shard
+     * no longer has a leader that could tell the node. The node that manages the cluster's layout (the catalog leader)
+     * does not contact non-members.
      */
     @Test
     void aNodeThatWasAwayLearnsFromTheOthersThatAShardIsGone() {

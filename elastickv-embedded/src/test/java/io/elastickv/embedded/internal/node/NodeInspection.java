@@ -38,7 +38,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares a node's replicas and files with the catalog. Meaningful only when no operation is in progress. */
+/**
+ * Compares a node's replicas and files with the catalog, which is the stored cluster layout. The comparison is
+ * meaningful only while no split, merge or other placement operation is in progress.
+ */
 public final class NodeInspection {
 
     /** The files that a node's directory may contain besides the log and the checkpoints. */
@@ -101,8 +104,9 @@ public final class NodeInspection {
     }
 
     /**
-     * Returns the leftovers of groups of which the node is not a member. Call this method before the cluster is
-     * repaired, because a repair may give the node a replica of such a group again.
+     * Returns the data that the node still holds for Raft groups of which the node is not a member. Call this method
+     * before the cluster is repaired. A repair may give the node a new replica of such a group, which would hide the
+     * leftover data.
      *
      * @param directory the node's data directory
      */

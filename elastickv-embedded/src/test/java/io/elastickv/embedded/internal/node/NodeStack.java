@@ -83,9 +83,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real node components that a simulated process uses to create, split, merge, move and remove replicas. The
- * {@link Host} replaces the network, the threads and the routing of operations. Only one thread at a time may use an
- * instance.
+ * The production components with which a simulated node creates, splits, merges, moves and removes replicas. The
+ * simulation's {@link Host} replaces the network, the threads and the routing of operations. Only one thread at a time
+ * may use an instance.
  */
 public final class NodeStack {
 
@@ -228,7 +228,7 @@ public final class NodeStack {
      * @param layout the layout with which the cluster was formed
      * @param electionNanos the groups' election timeout
      * @param pieceBytes the size of a merge chunk, unless the chunk has grown
-     * @param entryBytes the maximum size of a log entry that imports a part of a merge chunk
+     * @param entryBytes the maximum size of a log entry with which a shard imports data during a merge
      */
     public NodeStack(
             Host host,
@@ -647,7 +647,8 @@ public final class NodeStack {
     }
 
     /**
-     * Returns the shards that were split off on this node and whose replicas are not yet durable or not yet created.
+     * Returns the shards that a split has created on this node, but whose local replica is not durable yet. The result
+     * includes shards whose local replica does not exist yet.
      */
     public Set<Integer> unsettled() {
         Set<Integer> unsettled = new TreeSet<>();

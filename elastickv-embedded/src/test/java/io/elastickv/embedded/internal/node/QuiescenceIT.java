@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests real nodes whose shards are quiescent, which means that they have been idle long enough to stop their
- * heartbeats.
+ * Tests real nodes with quiescent shards. A shard becomes quiescent, and stops sending heartbeats, after being idle for
+ * long enough.
  */
 class QuiescenceIT {
 
@@ -66,7 +66,8 @@ class QuiescenceIT {
         if (System.nanoTime() - startNanos < ELECTION.toNanos() / 2) {
             assertContactWithin(idle, replicas);
         } else {
-            // The leader waits only half an election timeout for a stalled follower, and then reports it as silent.
+            // The leader waits only half an election timeout for a stalled follower, and then reports the follower as
+            // silent.
             await().atMost(PATIENCE).untilAsserted(() -> assertContactWithin(idle, view.replicas(0, PATIENCE)));
         }
     }

@@ -85,8 +85,8 @@ public final class SplitCluster {
     }
 
     /**
-     * Waits until every node has a replica of each shard that has joined its group and can recover independently of its
-     * parent.
+     * Waits until every node has a replica of each given shard. Each replica must have joined its Raft group, and must
+     * be able to recover without the parent shard from which it was split.
      */
     static void awaitSafe(LocalCluster cluster, int... shards) {
         for (EmbeddedNode node : nodes(cluster)) {

@@ -123,8 +123,8 @@ final class SplitCrashIT {
     }
 
     /**
-     * A child replica that is created by replaying the parent's log must also be recorded, because the parent's log may
-     * be truncated before the next start.
+     * At startup, replaying a split in the parent shard's log creates the child replica. The node must add that child
+     * to its saved list of replicas, because the parent's log may be truncated before the next start.
      */
     @Test
     void afterTheNewLogHasBegunAndBeforeTheReplicaIsNoted() throws IOException {

@@ -94,8 +94,8 @@ final class SplitIT {
     }
 
     /**
-     * The replica usually fails before its first checkpoint, when its initial state is available locally only from the
-     * parent's log.
+     * The new replica usually fails before writing its first checkpoint. At that time, the only local source of the
+     * replica's initial state is the parent shard's log.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})

@@ -34,7 +34,7 @@ final class OpenCaptures {
     }
 
     /**
-     * Adds the snapshots in this set to {@code other}, which belongs to a store that takes over some slots. The
+     * Shares the snapshots in this set with {@code other}, which belongs to a store that takes over some slots. The
      * snapshots may still refer to those slots.
      */
     void shareWith(OpenCaptures other) {
