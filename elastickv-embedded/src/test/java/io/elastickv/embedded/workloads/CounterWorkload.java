@@ -23,7 +23,10 @@ public final class CounterWorkload extends Workload {
     private static final Codec<Long> NUMBERS = Codecs.int64();
     private static final String FUNCTION = "add";
 
-    /** A function that the members lack, so that the callers have to run it. */
+    /**
+     * The name of a function that is not registered on the cluster members, so each caller has to run the function
+     * itself.
+     */
     private static final String CALLERS_FUNCTION = "add-at-the-caller";
 
     private final Set<Long> results = ConcurrentHashMap.newKeySet();

@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Writes ephemeral entries, and replaces some of them with permanent values. An entry must be visible while its lease
- * lasts. Every ephemeral value must disappear after its entry has ended, and every permanent value must stay.
+ * Writes ephemeral entries, and replaces some of these entries with permanent values. An ephemeral entry must be
+ * visible for as long as its lease lasts, and must disappear after the entry has ended. Every permanent value must
+ * stay.
  */
 public final class EphemeralWorkload extends Workload {
     private static final Duration LEASE = Duration.ofSeconds(2);
@@ -47,7 +48,8 @@ public final class EphemeralWorkload extends Workload {
         EphemeralEntry entry = owner.coordination().withLease(LEASE).putEphemeral(observer.storeKey(key), EPHEMERAL);
         written.incrementAndGet();
         try {
-            // Some entries outlive their first lease, and some of those lose the lease to a fault.
+            // Keep some entries for longer than one lease period. A fault then makes some of these entries lose their
+            // lease.
             pause(random, random.nextInt(30) == 0 ? 4_000 : 50);
             if (observer.get(key).isEmpty()) {
                 await("the end of entry " + key + ", whose value has disappeared")

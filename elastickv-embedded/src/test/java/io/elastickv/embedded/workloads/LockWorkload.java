@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs lock holders that read a counter and update it with a fenced write. Some holders write after they have lost or
- * released the lock. No counter value may be issued twice. Half of the acquisitions are asynchronous.
+ * Runs lock holders that read a counter and increment the counter with a fenced write. A fenced write must fail unless
+ * the writer still holds the lock. Some holders deliberately write after losing or releasing the lock. No counter value
+ * may be issued twice. Half of the lock acquisitions are asynchronous.
  */
 public final class LockWorkload extends Workload {
     private final Tenures tenures = new Tenures();
@@ -49,7 +50,10 @@ public final class LockWorkload extends Workload {
         return node.coordination().withLease(Duration.ofSeconds(2)).mutex("{lock}");
     }
 
-    /** Acquires asynchronously. After a short wait, the cancellation races with the grant, which must not leak. */
+    /**
+     * Requests the lock asynchronously, and cancels the request after a short wait. The cancellation races with the
+     * grant of the lock. If the two coincide, the lock must not stay held without an owner.
+     */
     private static Optional<Grant> acquireOrCancel(DistributedSemaphore mutex, long waitMillis) {
         try {
             return Optional.ofNullable(mutex.acquireAsync()

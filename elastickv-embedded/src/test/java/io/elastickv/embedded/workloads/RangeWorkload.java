@@ -10,8 +10,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs transactions that book a seat if two partitions together have fewer than three bookings, and that otherwise
- * cancel a booking. Each booking is a new key, so only the validation of the ranges prevents a fourth booking.
+ * Runs transactions that book and cancel seats, with at most three bookings in two partitions together. A transaction
+ * books a seat if there are fewer than three bookings, and otherwise cancels a booking.
+ *
+ * <p>Each booking is a new key, so concurrent bookings never conflict on a key. Only the validation of the ranges that
+ * were read can prevent a fourth booking.
  */
 public final class RangeWorkload extends Workload {
     private static final int SEATS = 3;

@@ -9,7 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Records, for each token, the interval in which its holder was certain to hold it. This class is thread-safe. */
+/**
+ * Records, for each fencing token, the time interval during which the token's owner certainly held the lock or the
+ * leadership. This class is thread-safe.
+ */
 final class Tenures {
     private record Tenure(long token, long fromNanos, long untilNanos) {}
 

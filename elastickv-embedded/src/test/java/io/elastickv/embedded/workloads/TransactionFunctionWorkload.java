@@ -16,9 +16,11 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Calls a transaction function that draws the next number from a counter, stores the number in a receipt for the call,
- * and returns the number. A call that takes effect twice leaves a gap in the receipts, and a repeated call that returns
- * a result other than the first one disagrees with its receipt.
+ * Checks that each call of a transaction function takes effect exactly once. The function takes the next number from a
+ * counter, stores the number under a key of that call (the receipt), and returns the number.
+ *
+ * <p>If a call took effect twice, its first number would be missing from the receipts. If a retried call returned a
+ * wrong result, the result would differ from the receipt.
  */
 public final class TransactionFunctionWorkload extends Workload {
     private static final String FUNCTION = "draw";

@@ -77,7 +77,8 @@ public final class TransactionWorkload extends Workload {
     }
 
     private void transact(KeyValueStore store, List<String> keys, int writes) {
-        // A repeated attempt fetches its keys before its body starts, so only the start of the call bounds its reads.
+        // Use the start time of the whole call. A retried attempt fetches its keys before the transaction body starts,
+        // so the body's start time could be later than the reads.
         long beganNanos = System.nanoTime();
         AtomicReference<Txn> last = new AtomicReference<>();
         noteWrites(
@@ -90,8 +91,9 @@ public final class TransactionWorkload extends Workload {
     }
 
     /**
-     * Runs a transaction that declares some or all of its keys. Only the last attempt is recorded, because an attempt
-     * may read the writes of earlier transactions in a shared commit that later fails.
+     * Runs a transaction that declares some or all of its keys, and records only the last attempt. Such transactions
+     * can be committed together in one batch. An earlier attempt may have read writes of other transactions in a batch
+     * that later failed.
      */
     private void transactDeclared(KeyValueStore store, List<String> keys, SplittableRandom random) {
         List<Bytes> declared = keys.stream()

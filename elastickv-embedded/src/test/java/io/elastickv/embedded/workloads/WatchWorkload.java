@@ -62,8 +62,8 @@ public final class WatchWorkload extends Workload {
     }
 
     /**
-     * Watches until {@code events} events have been processed, even if more have arrived, or until no event arrives for
-     * {@code silenceMillis}.
+     * Watches the map until {@code events} events have been processed, and ignores any further events that have
+     * arrived. Stops earlier if no event arrives for {@code silenceMillis}.
      */
     private void follow(ElastickvNode node, int events, long silenceMillis) throws InterruptedException {
         restarts++;

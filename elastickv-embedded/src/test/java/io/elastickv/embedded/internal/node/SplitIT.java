@@ -127,8 +127,9 @@ final class SplitIT {
     }
 
     /**
-     * The other members have truncated their logs. The member therefore receives a snapshot of the parent from after
-     * the split, and never applies the split.
+     * A member is down during a split, and the other members truncate their logs. The member therefore never applies
+     * the split's log entry. Instead, the member receives a snapshot of the parent shard that was taken after the
+     * split.
      */
     @Test
     void aMemberThatMissedTheSplitIsGivenTheNewShard() {
@@ -149,8 +150,9 @@ final class SplitIT {
             cluster.restart(away);
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
-            // Each shard needs a snapshot. There is no upper bound: the catalog may need a snapshot too, and with this
-            // log limit, a new leader discards its log without regard to the snapshots that its predecessor has served.
+            // Expect at least two snapshots, one for each shard. There may be more, for two reasons. The catalog group
+            // may need a snapshot too. And with this small log limit, a new leader may discard entries that the
+            // receiver of an earlier leader's snapshot still needs.
             Awaitility.await()
                     .atMost(SplitCluster.PATIENCE)
                     .pollDelay(Duration.ZERO)
@@ -169,8 +171,8 @@ final class SplitIT {
     }
 
     /**
-     * Waits until a shard's log has been truncated beyond its current end. The log may be retained for 30 s for a
-     * replica that has fetched a snapshot.
+     * Waits until a shard has discarded all log entries that exist now. The wait can be long, because the shard may
+     * keep its log for 30 s for a replica that has just fetched a snapshot.
      */
     private static void awaitCheckpointAfter(SplitLoad load, EmbeddedNode node, int shard) {
         long end = node.hosts().get(shard).group().status().lastIndex();

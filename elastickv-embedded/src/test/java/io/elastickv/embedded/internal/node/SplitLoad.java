@@ -25,9 +25,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs writers that increment keys across all slots, sending their commands directly to the replicas. Each increment
- * carries its writer's session and sequence number. An increment is retried with the same numbers, on the shard that
- * currently owns the slot, until it is answered.
+ * Runs writers that increment keys across all slots, and that send their commands directly to the replicas. Each
+ * increment carries the writer's session ID and a sequence number. A writer retries an increment with the same two
+ * numbers until an answer arrives. Each retry goes to the shard that currently owns the slot.
  */
 final class SplitLoad implements AutoCloseable {
 
@@ -98,8 +98,8 @@ final class SplitLoad implements AutoCloseable {
             if (!(result instanceof CommandResult.SessionUnknown)) {
                 throw new AssertionError("unexpected " + result);
             }
-            // The parent opened this session after the split, so the session has not been used for any slot of the
-            // child.
+            // The session was opened in the parent shard after the split, so no command of this session has reached the
+            // child shard's slots. It is safe to open a new session.
             sessions.remove(shard);
         }
     }
@@ -133,7 +133,10 @@ final class SplitLoad implements AutoCloseable {
         throw new AssertionError("no outcome for slot " + slot + " within 30 s");
     }
 
-    /** Returns the leader replica of the shard that owns the slot in the highest epoch that any replica knows. */
+    /**
+     * Returns the leader replica of the shard that owns the slot. If the replicas disagree about the owner, the claim
+     * with the highest ownership epoch wins.
+     */
     static @Nullable ShardHost owner(List<EmbeddedNode> nodes, int slot) {
         ShardHost best = null;
         for (EmbeddedNode node : nodes) {

@@ -65,7 +65,8 @@ class EventLoopTest {
 
     @Test
     void noWakeUpIsLost() throws Exception {
-        // The clock jumps back by decades after the start. No tick is ever due, so no tick can hide a lost wake-up.
+        // The clock jumps back by decades after the start, so no timer tick ever becomes due. A tick would wake the
+        // loop and thereby hide a lost wake-up.
         AtomicInteger readings = new AtomicInteger();
         EventLoop loop = new EventLoop(
                 "test-loop", null, () -> readings.getAndIncrement() < 1 ? 0 : -(1L << 60), () -> 0, new NoNetwork());
@@ -79,7 +80,8 @@ class EventLoopTest {
             Thread thread = new Thread(() -> {
                 Semaphore answered = new Semaphore(0);
                 for (int round = 0; round < 1000 || System.nanoTime() - end < 0; round++) {
-                    // The spin time varies, so that a submission can hit the loop at every step on its way to sleep.
+                    // Vary the delay before each submission, so that submissions reach the event loop at every stage of
+                    // its going to sleep.
                     long spinUntil = System.nanoTime() + (round * 37L + caller * 1013L) % 20_000;
                     while (System.nanoTime() - spinUntil < 0) {
                         Thread.onSpinWait();

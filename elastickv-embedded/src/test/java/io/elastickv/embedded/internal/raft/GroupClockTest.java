@@ -27,8 +27,9 @@ class GroupClockTest {
     }
 
     /**
-     * An earlier leader's clock was an hour ahead. The group clock also stamps all new entries, so the log time stays
-     * ahead of the wall clock unless the group clock runs slower.
+     * An earlier leader's clock was an hour ahead, so the timestamps in the log are ahead of the wall clock. The
+     * group's clock continues from those timestamps and stamps all new entries. The group's clock must therefore run
+     * slower than the wall clock, or the wall clock would never catch up.
      */
     @Test
     void slowsDownUntilTheWallClockCatchesUp() {

@@ -324,7 +324,7 @@ class ReplicaGroupTest {
         try (ReplicaFixture replica = three()) {
             replica.elect();
             replica.manual.run(() -> {
-                // The node n3 returns without its replica, because it has lost its data directory.
+                // Node n3 has lost its data directory, and therefore returns without its replica.
                 replica.group.peerReachable("n3", false);
                 replica.group.peerReachable("n3", true);
                 assertThat(replica.group.leadership().transferTo("n3", Long.MAX_VALUE))
@@ -740,7 +740,10 @@ class ReplicaGroupTest {
         }
     }
 
-    /** A closing node is still reachable. A transfer to that node would make clients wait for another election. */
+    /**
+     * A node that is closing is still reachable, but must not be made the leader. Clients would soon have to wait for
+     * another election.
+     */
     @Test
     void aPreferredLeaderThatIsBeingClosedGetsNothing() {
         try (ReplicaFixture replica =

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that leader leases use a fresh clock reading instead of the start time of the event-loop iteration. */
+/**
+ * Checks that a leader reads the clock again when it checks its leader lease. The time that was read at the start of
+ * the event-loop iteration may be outdated.
+ */
 class ReplicaLeaseTest {
 
     private static final Duration LEASE = Duration.ofMillis(500);

@@ -139,7 +139,10 @@ class AdmissionTest {
         return operation;
     }
 
-    /** Such as reads, while somebody loads data as fast as he can. */
+    /**
+     * A small operation, such as a read, must not wait behind the large writes of a client that loads data as fast as
+     * possible.
+     */
     @Test
     void smallOnesDoNotWaitBehindLargeOnes() {
         Admission admission = new Admission(100, 1 << 20);

@@ -26,7 +26,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A shard's client on node n0, which has no replica; the test plays the other nodes. */
+/**
+ * A client of one shard, which runs on node n0. Node n0 has no replica of the shard. The test simulates the other
+ * nodes.
+ */
 final class ClientFixture implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -179,7 +182,10 @@ final class ClientFixture implements AutoCloseable {
         return sent.remove(0);
     }
 
-    /** What is sent next, moving the clock if it takes a moment. */
+    /**
+     * Returns the next request that the client sends. If nothing has been sent yet, advances the clock by up to one
+     * second until a request is sent.
+     */
     Sent takeLater() {
         for (int i = 0; i < 100 && sent.isEmpty(); i++) {
             manual.advance(Duration.ofMillis(10));
@@ -187,7 +193,7 @@ final class ClientFixture implements AutoCloseable {
         return take();
     }
 
-    /** Answers the question for a session, which must be the only thing sent. */
+    /** Answers the client's request to open a session. The client must not have sent any other request. */
     void openSession(long id) {
         Sent open = takeLater();
         assertThat(open.envelope().command()).isInstanceOf(Command.OpenSession.class);
@@ -203,7 +209,10 @@ final class ClientFixture implements AutoCloseable {
         assertThat(first.succeeded()).isTrue();
     }
 
-    /** Whether all that was admitted has been given back: a node full of others would refuse. */
+    /**
+     * Asserts that all admitted operations have released their share of the node's limits. If operations leaked their
+     * share, the node would eventually refuse new operations.
+     */
     void assertAllReleased() {
         assertThat(admission.operations()).as("operations admitted").isZero();
         assertThat(admission.bytes()).as("bytes admitted").isZero();

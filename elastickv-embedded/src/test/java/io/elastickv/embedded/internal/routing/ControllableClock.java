@@ -14,7 +14,7 @@ final class ControllableClock implements Scheduler {
     private LongSupplier nanos = System::nanoTime;
     private LongSupplier wallMillis = System::currentTimeMillis;
 
-    /** Stops the time. An event loop does not tick afterwards, so operations that need a retry do not complete. */
+    /** Stops the clock. An event loop then gets no more timer ticks, so operations that need a retry never complete. */
     void freeze() {
         follow(() -> 0);
     }

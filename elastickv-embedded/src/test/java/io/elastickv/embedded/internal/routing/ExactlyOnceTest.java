@@ -33,9 +33,14 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real state machine behind a network that loses, delays and refuses: whatever happens, no increment counts twice,
- * one that succeeded counts, and one that is said not to be applied never counts, not even by a message that arrives
- * late.
+ * Tests increments against a real state machine, over a network that loses, delays and refuses messages. Three rules
+ * must always hold:
+ *
+ * <ul>
+ *   <li>No increment is applied twice.
+ *   <li>An increment that is reported as successful has been applied.
+ *   <li>An increment that is reported as not applied is never applied, not even through a late message.
+ * </ul>
  */
 @Timeout(120)
 class ExactlyOnceTest {
@@ -89,7 +94,9 @@ class ExactlyOnceTest {
 
         private final Map<String, Told<CommandResult>> writes = new HashMap<>();
         private final Map<Long, Map<Long, String>> keysBySequence = new HashMap<>();
-        /** How many copies of a command with this number were not refused for certain. */
+        /**
+         * For each session and sequence number, how many of the sent copies of the command were not definitely refused.
+         */
         private final Map<Numbered, Integer> notRefused = new HashMap<>();
 
         private long index;
@@ -148,7 +155,8 @@ class ExactlyOnceTest {
                 keys.put(envelope.sequence(), new String(((Command.Increment) envelope.command()).key(), UTF_8));
                 notRefused.merge(numberOf(envelope), 1, Integer::sum);
                 keys.forEach((sequence, key) -> {
-                    // One that was refused each time that it had this number has left it behind.
+                    // The client may acknowledge a sequence number only after the write has ended. There is one
+                    // exception: if every attempt with that number was refused, the write has given up the number.
                     if (sequence < envelope.ackedBelow()
                             && notRefused.get(new Numbered(envelope.sessionId(), sequence)) > 0) {
                         assertThat(writes.get(key).times())

@@ -40,7 +40,7 @@ final class KeyLockGrantTest {
         store = node.store.direct();
         node.store.blocking().put(KEY, Bytes.utf8("0"));
         leader = node.router.endpoint(SLOT < 8192 ? 0 : 1);
-        // A leader takes the locks away from a transaction that is idle for too long.
+        // If a transaction is idle for too long, the leader takes the transaction's locks away.
         node.clock.freeze();
     }
 
@@ -79,7 +79,7 @@ final class KeyLockGrantTest {
 
     @Test
     void aLockIsGrantedOnlyAfterEarlierWritesHaveBeenApplied() {
-        // Both requests start on the event loop, so the leader receives them before it can apply the write.
+        // Start both requests on the event loop, so that the leader receives both before applying the write.
         CompletableFuture<Boolean> writeWasApplied = CompletableFuture.completedFuture(KEY.toByteArray())
                 .thenComposeAsync(
                         key -> {

@@ -45,7 +45,7 @@ final class KeyReliefTest {
         return new Command.Put(key.getBytes(UTF_8), new byte[10], Precondition.ALWAYS, ExpiryChange.NEVER, false);
     }
 
-    /** How many of so many writes, evenly over a second, are admitted. */
+    /** Attempts the given number of writes, spread evenly over one second, and returns how many were admitted. */
     private int admitted(String key, int writes) {
         int admitted = 0;
         for (int i = 0; i < writes; i++) {
@@ -58,7 +58,8 @@ final class KeyReliefTest {
     @Test
     void aKeyGetsItsPartOfWhatTheLeaderCouldDo() {
         relief.relieve(List.of(HOT), now);
-        // 10 us and twice 5 us a write are 50,000/s; half of that for the key.
+        // A write costs 10 us plus twice 5 us, so the leader could do 50,000 writes per second. The hot key gets half
+        // of that rate.
         assertThat(relief.tokensPerSecond()).isCloseTo(25_000, within(1.0));
         admitted("hot", 100_000);
         assertThat(admitted("hot", 100_000)).isCloseTo(25_000, within(2));
@@ -149,7 +150,11 @@ final class KeyReliefTest {
         assertThat(relief.tokensPerSecond()).isCloseTo(31_250, within(1.0));
     }
 
-    /** Fewer writes share what interruptions cost, so each seems to cost more, so still fewer would be admitted. */
+    /**
+     * Throttling a hot key must not feed on itself. On a busy machine, the cost of interruptions is spread over the
+     * admitted writes. With fewer writes, each write seems more expensive, which could lower the admitted rate again
+     * and again.
+     */
     @Test
     void aBusyMachineDoesNotStarveAKey() {
         double applyNanos = 30_000;

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What a simulated node or client knows of who owns which slot: a node's own book of claims. */
+/**
+ * What a simulated node or client knows about which shard owns each slot. The knowledge is kept in a {@link RouteBook},
+ * as in a real node.
+ */
 public final class KnownOwners {
 
     private record Heard(int shard, long epoch, List<SlotRange> slots) {}
@@ -29,7 +32,10 @@ public final class KnownOwners {
         }
     }
 
-    /** The book would say so too, after a look at each slot. */
+    /**
+     * Returns whether the claim is seen for the first time. The route book would also recognize a repeated claim, but
+     * only after checking each slot.
+     */
     private boolean isNews(Claim claim) {
         return heard.add(new Heard(claim.shard(), claim.epoch(), claim.slots()));
     }

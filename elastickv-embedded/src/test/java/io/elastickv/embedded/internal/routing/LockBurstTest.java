@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how many commands a node sends for its locks while their shard is slow. All names are in one slot. */
+/**
+ * Tests how many lock commands a node sends while the shard of the locks is slow. All lock names hash to the same slot.
+ */
 @Timeout(60)
 final class LockBurstTest {
     private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
@@ -59,7 +61,7 @@ final class LockBurstTest {
         stalled.join();
     }
 
-    /** Sends a command behind all commands that have been sent so far, and returns the command's log index. */
+    /** Sends a command that is ordered after all commands sent so far, and returns the new command's log index. */
     private CompletableFuture<Long> nextIndex() {
         return node.store.async().put(Bytes.utf8("{a}"), Bytes.utf8("marker"));
     }

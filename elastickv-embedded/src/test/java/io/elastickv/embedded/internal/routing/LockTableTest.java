@@ -31,7 +31,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the lock table with a real state machine and a stepped clock. A transaction's age is its number. */
+/**
+ * Tests the lock table with a real state machine and a clock that the test advances. A transaction's number also
+ * determines its age.
+ */
 final class LockTableTest implements LockTable.Leader {
     private static final int SLOT = KeySlot.of(key("a"));
     private static final WaitTerms PATIENT = new WaitTerms(60_000, WaitTerms.NO_TICKET, true);

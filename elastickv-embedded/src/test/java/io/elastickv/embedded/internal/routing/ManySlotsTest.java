@@ -25,7 +25,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Operations on many slots, whose shards are split while they are under way. */
+/** Tests operations that span many slots, while the shards of those slots are being split. */
 @Timeout(120)
 class ManySlotsTest {
 
@@ -65,7 +65,10 @@ class ManySlotsTest {
         return world.nanos() + 10_000_000_000L;
     }
 
-    /** Runs {@code call} to its end while shards are split, and whoever likes learns of it. */
+    /**
+     * Runs {@code call} to completion and returns the result. Meanwhile, shards are split at random, and random nodes
+     * learn of the splits.
+     */
     private static <T> T run(ShardWorld world, String seed, Call<T> call) {
         Told<T> told = new Told<>();
         call.start(new Requests(world.routers.get(0), false), deadline(world), told);

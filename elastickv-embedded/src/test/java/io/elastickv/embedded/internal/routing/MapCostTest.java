@@ -52,7 +52,10 @@ final class MapCostTest {
         fixture.close();
     }
 
-    /** Writes entries whose value is their position in the order of writing, give or take one batch. */
+    /**
+     * Writes {@code count} entries in batches. Each entry's value is its position in the write order; the order within
+     * one batch is not defined.
+     */
     private void fill(int count, IntFunction<String> keys) {
         for (int from = 0; from < count; from += BATCH) {
             Map<Bytes, Bytes> batch = new HashMap<>();
@@ -81,7 +84,10 @@ final class MapCostTest {
         await().until(() -> map.size() == 9);
     }
 
-    /** A leader of the previous release counts in pages, and a leader of this release may get the next page. */
+    /**
+     * A count of a map's entries must be able to continue in the middle of a slot. A leader of the previous release
+     * counts page by page, and the request for the next page may reach a leader of this release.
+     */
     @Test
     void aCountCanContinueInTheMiddleOfASlot() {
         int slot = KeySlot.of(Bytes.utf8("b"));
@@ -124,7 +130,8 @@ final class MapCostTest {
                 .during(Duration.ofSeconds(1))
                 .until(() -> bounded.put("k", 1L) > 0);
 
-        // The first write causes one count, and the later writes cause one count every two seconds.
+        // The first write makes the node count the map's entries. Later writes cause at most one more count every two
+        // seconds.
         long counts = fixture.longReads.get() / SHARDS;
         assertThat(counts)
                 .isLessThanOrEqualTo(
@@ -153,12 +160,14 @@ final class MapCostTest {
 
     @Test
     void evictionFindsTheOldestEntriesInAPartitionOutsideTheSampledSlots() {
-        // The slot of the tag is near the end of its shard. Its entries alternate with the oldest of the other entries.
+        // The slot of the hash tag {c} is near the end of its shard. The entries with that tag are written interleaved
+        // with the oldest of the other entries.
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // The partition's entries of one batch share a version, so they are old together or not at all. With this
-        // bound, the age limit lies in the middle of the second batch, and sampling cannot move it into the third.
+        // Eviction removes the entries below an age threshold. The partition's entries of one batch share a version, so
+        // they are all on the same side of the threshold. This maximum size puts the threshold in the middle of the
+        // second batch, where sampling errors cannot move it into the third batch.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)
@@ -168,7 +177,7 @@ final class MapCostTest {
                 .hasSize(10_500);
     }
 
-    /** Starts an eviction, waits for its end, and returns the number of queries that it has sent. */
+    /** Starts an eviction and waits until the eviction ends. Returns the number of queries that the eviction sent. */
     private int evictDownTo(int maxSize) {
         map.withMaxSize(maxSize).put("newest", Long.MAX_VALUE);
         int[] polls = {0};

@@ -29,8 +29,14 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 /**
- * Increments of keys whose shards are split under them. Whatever happens, none counts twice, one that succeeded counts,
- * one that is said not to be applied never does. If nothing gets lost, none is even refused.
+ * Tests increments of keys while the shards of those keys are split. These rules must hold:
+ *
+ * <ul>
+ *   <li>No increment is applied twice.
+ *   <li>An increment that is reported as successful has been applied.
+ *   <li>An increment that is reported as not applied is never applied.
+ *   <li>If no message is lost, no increment is refused.
+ * </ul>
  */
 @Timeout(120)
 class MovingSlotsTest {
@@ -180,7 +186,10 @@ class MovingSlotsTest {
                             told);
         }
 
-        /** What still comes under its number has not been acknowledged to any shard. */
+        /**
+         * Checks each increment that a client sends. While the client still sends an increment under a sequence number,
+         * the client must not have acknowledged that number to any shard.
+         */
         private void watch(String node, Request request) {
             if (request.slot() == RouterProtocol.NO_SLOT) {
                 return;
@@ -200,7 +209,8 @@ class MovingSlotsTest {
             long acknowledged = ackedBelow.merge(envelope.sessionId(), envelope.ackedBelow(), Math::max);
             String key = keys.get(envelope.sequence());
             if (writes.get(key).times() == 0) {
-                // A number that was left for another one, because it was certainly of no effect, does not come again.
+                // An increment may give up its sequence number for a new one if the first attempt certainly had no
+                // effect. The old number is then never sent again.
                 assertThat(envelope.sequence())
                         .as("seed %d: %s has no answer, but is acknowledged", seed, key)
                         .isGreaterThanOrEqualTo(acknowledged);
@@ -227,7 +237,8 @@ class MovingSlotsTest {
                     failures.add(key + ": " + told.failure());
                     assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
                     if (!world.hasLeapt) {
-                        // Who owns the slot may never have heard of the session, but can tell that it did not expire.
+                        // The slot's new owner may never have seen the session, but can still tell that the session has
+                        // not expired.
                         assertThat(told.failure()).as("seed %d: %s", seed, key).hasMessageNotContaining("session");
                     }
                     assertThat(count).as("seed %d: %s is unknown", seed, key).isBetween(0L, 1L);

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A write that is refused again and again, such as one to a relieved key, holds up no other write of its node. */
+/**
+ * Tests that a write that is refused repeatedly does not delay other writes from the same node. An example is a write
+ * to a throttled hot key.
+ */
 class RefusedWritesTest {
 
     private static final CommandResult ONE = new CommandResult.Incremented(1);

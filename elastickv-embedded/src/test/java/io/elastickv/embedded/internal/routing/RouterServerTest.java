@@ -211,7 +211,8 @@ class RouterServerTest {
     @Test
     void aNodeThatHasEndedDoesNotClaimThatNothingHappens() {
         node.loop.close();
-        // The network answers a handler that throws with "no answer", which leaves the outcome open.
+        // If a request handler throws an exception, the transport reports "no answer" to the sender. The sender then
+        // treats the outcome as unknown.
         assertThatThrownBy(() ->
                         ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment())))
                 .isInstanceOf(RejectedExecutionException.class);

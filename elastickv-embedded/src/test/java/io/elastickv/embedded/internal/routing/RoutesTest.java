@@ -163,7 +163,10 @@ class RoutesTest {
         }
     }
 
-    /** A shard was split and merged again. Who knows of the first only has to believe the one who missed both. */
+    /**
+     * A shard was split and then merged again. One node knows only about the split. A second node missed both events,
+     * but has learned the latest ownership epoch. The first node must accept the second node's information.
+     */
     @Test
     void aLaterEpochOfTheSameOwnerIsPassedOn() {
         RouteBook missedBoth = book();
@@ -192,15 +195,18 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // That the right half is still the parent's is what epoch 1 said, not epoch 2: who is told so must still
-        // believe it.
+        // Only the claim of epoch 1 says that the parent owns the upper half of the slots. The node must pass that
+        // claim on as epoch 1. If it said epoch 2, the receiver would ignore the real owner's claim of epoch 2.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));
         assertThat(asker.learn(List.of(claim(5, 2, 8192, 16383)))).isTrue();
     }
 
-    /** As after a restart, when the catalog names a shard that was split off before its members are known. */
+    /**
+     * A route starts without known replicas. This happens after a restart, when the stored cluster layout names a newly
+     * split shard whose members are not known yet.
+     */
     @Test
     void theFirstConfigurationOfAGroupReplacesAGuess() {
         ShardRoute route = new ShardRoute(4, 2, List.of(), List.of());

@@ -433,7 +433,8 @@ class ShardClientTest {
             while (!node.sent.isEmpty()) {
                 node.take().fail(RpcFailure.NOT_SENT);
             }
-            // By one step of the clock: everything is answered before the deadline can come.
+            // Advance the clock by one small step only, so that every request is answered before the deadline is
+            // reached.
             node.manual.advance(Duration.ofMillis(1));
         }
         assertThat(told.failure())
@@ -467,7 +468,8 @@ class ShardClientTest {
             while (!node.sent.isEmpty()) {
                 node.take().refuse(Status.NOT_LEADER, 1, null);
             }
-            // By one step of the clock: everything is answered before the deadline can come.
+            // Advance the clock by one small step only, so that every request is answered before the deadline is
+            // reached.
             node.manual.advance(Duration.ofMillis(1));
         }
         assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
@@ -488,7 +490,8 @@ class ShardClientTest {
             while (!node.sent.isEmpty()) {
                 node.take().fail(RpcFailure.NOT_SENT);
             }
-            // By one step of the clock: everything is answered before the deadline can come.
+            // Advance the clock by one small step only, so that every request is answered before the deadline is
+            // reached.
             node.manual.advance(Duration.ofMillis(1));
         }
         assertThat(told.failure())
@@ -520,7 +523,8 @@ class ShardClientTest {
             while (!node.sent.isEmpty()) {
                 node.take().refuse(Status.OVERLOADED, 1, "n2");
             }
-            // By one step of the clock: everything is answered before the deadline can come.
+            // Advance the clock by one small step only, so that every request is answered before the deadline is
+            // reached.
             node.manual.advance(Duration.ofMillis(1));
         }
         assertThat(told.failure()).isInstanceOf(OverloadedException.class);

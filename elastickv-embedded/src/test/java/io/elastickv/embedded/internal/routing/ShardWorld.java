@@ -34,9 +34,12 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Nodes without replicas that route to three nodes with them, in virtual time. The shards' state machines are the real
- * ones; their consensus is perfect: there is one of each, its commands have the order of their arrival. What the nodes
- * know of one another is late and partial; shards are split, and leaders change. Everything follows from the seed.
+ * Simulates request routing in virtual time. Nodes without replicas send requests to three nodes that have replicas.
+ * Shards are split, leaders change, and the nodes learn of these changes late and incompletely. The seed determines
+ * every event.
+ *
+ * <p>The shards use the real state machine, but no Raft. Each shard has a single state machine, which applies commands
+ * in their order of arrival.
  */
 final class ShardWorld implements AutoCloseable {
 
@@ -142,7 +145,7 @@ final class ShardWorld implements AutoCloseable {
         events.add(new Event(nanos() + nanos, nextEvent++, what));
     }
 
-    /** Lets time pass, a millisecond at a time, with all that happens in it. */
+    /** Advances the virtual time one millisecond at a time, and runs all events that become due. */
     void advance(long forMillis) {
         for (long i = 0; i < forMillis; i++) {
             manual.advance(Duration.ofMillis(1));

@@ -42,7 +42,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A store over two shards of one voter each, with everything real but the network, which there is none of. */
+/** A store with two shards, each of which has a single voter. All components are real, and there is no network. */
 final class StoreFixture implements AutoCloseable {
 
     final ControllableClock clock = new ControllableClock();
@@ -85,7 +85,7 @@ final class StoreFixture implements AutoCloseable {
                 plain, new Coordinators(clock::wallMillis), ForkJoinPool.commonPool(), ForkJoinPool.commonPool()));
     }
 
-    /** Gives the router its shards, of a cluster whose members all run this version. */
+    /** Registers the shards with the router, and tells the router that all cluster members run the current version. */
     StoreFixture open() {
         openWithOlderMembers();
         router.activated(ClusterVersion.SECOND);

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the calls of the API check, hand on and make of the results. */
+/** Tests how the API methods validate their arguments, which requests they send, and how they convert the results. */
 @Timeout(60)
 class StoreTest {
 

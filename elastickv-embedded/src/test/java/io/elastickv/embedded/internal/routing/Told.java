@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ElastickvException;
 
-/** A completion that keeps what it was told, and insists on being told once. */
+/** A completion callback that records the outcome it receives, and requires that it is called only once. */
 public class Told<T> implements Completion<T> {
 
     private int times;

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how a client and a leader talk about requests that wait or yield. */
+/**
+ * Tests the messages that a client and a leader exchange about requests that wait for a lock or give way to other
+ * requests.
+ */
 @Timeout(60)
 final class WaitTermsTest {
     private static final byte[] KEY = "key".getBytes(UTF_8);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Operations that wait: for the cluster to form, or for an answer that does not come. */
+/** Tests operations that have to wait, either for the cluster to form or for an answer that never arrives. */
 @Timeout(60)
 class WaitingTest {
 

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Injects a power failure, a kill or an error at every file operation. Afterwards, a complete checkpoint must exist,
- * and no file may appear corrupt. If the newer checkpoint was reported as durable, that checkpoint must survive.
+ * Injects a fault at each file operation in turn. The fault is a power failure, a killed process or an I/O error.
+ * Afterwards, a complete checkpoint must exist, and no file may appear corrupt. If the new checkpoint was reported as
+ * durable before the fault, that checkpoint must survive.
  */
 class CheckpointCrashTest {
 

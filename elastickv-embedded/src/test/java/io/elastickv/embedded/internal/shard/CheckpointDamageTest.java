@@ -229,7 +229,10 @@ class CheckpointDamageTest {
         }
     }
 
-    /** Invalid contents in files with valid checksums must be reported, without allocating much memory. */
+    /**
+     * A file can have valid checksums but invalid contents. Loading such a file must report the damage, and must not
+     * allocate much memory.
+     */
     @Test
     void mutatedContentsWithGoodChecksumsNeverDoAnythingButFail() throws IOException {
         Random random = new Random(5);

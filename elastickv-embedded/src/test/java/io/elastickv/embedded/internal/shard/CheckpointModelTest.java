@@ -20,8 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Applies a random log while checkpoints are being written. A loaded checkpoint must equal the state at the index at
- * which the capture began, and replaying the rest of the log on that state must produce the same results.
+ * Applies a random log while checkpoints are being written. A loaded checkpoint must equal the state at the log index
+ * at which the checkpoint was started. Replaying the rest of the log on the loaded state must then produce the same
+ * results as the first time.
  */
 class CheckpointModelTest {
 

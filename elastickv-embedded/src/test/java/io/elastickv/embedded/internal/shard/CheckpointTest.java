@@ -146,8 +146,8 @@ class CheckpointTest {
             CheckpointManifest second = write(shard, directory);
             assertThat(numbersOfBuckets(second)).hasSize(8);
             assertThat(common(first, second)).isEqualTo(7);
-            // Files are also reused after a restart, once they have been verified, by the state that was loaded from
-            // them.
+            // A checkpoint written after a restart can also reuse existing files. The condition is that the replica has
+            // verified those files and loaded its state from them.
             CheckpointDirectory reopened = CheckpointFixture.open(files.afterKill());
             try (ShardFixture loaded = load(reopened, reopened.manifests().get(0), StorageEngine.OFF_HEAP)) {
                 loaded.apply(new Command.Expire(b("k2"), new ExpiryChange.After(5_000), ExpiryRule.ALWAYS));
@@ -518,8 +518,8 @@ class CheckpointTest {
     }
 
     /**
-     * Readers must see either the complete old state or the complete new state, and never an error. The applied index
-     * must never decrease.
+     * While a replica's state is being replaced, readers must see either the complete old state or the complete new
+     * state, and never an error. The applied index must never decrease.
      */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
@@ -572,8 +572,8 @@ class CheckpointTest {
     }
 
     /**
-     * Sets each key to the index of the last command of this batch. Each key has its own command, so the values agree
-     * only in a complete state.
+     * Writes the same value to every key, using one command per key. The value is the log index of the last of these
+     * commands. All keys therefore have equal values only when all the commands have been applied.
      */
     private static void writeRound(ShardFixture shard, int round) {
         String end = Long.toString(3L * (round + 1));

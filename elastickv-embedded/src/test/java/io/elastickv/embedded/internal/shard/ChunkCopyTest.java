@@ -105,7 +105,10 @@ class ChunkCopyTest {
         }
     }
 
-    /** Completes the move, compares the two shards, and returns the number of parts sent while the slot was stopped. */
+    /**
+     * Completes the move of the slot, and compares the two shards. Returns the number of data parts that were sent
+     * while neither shard served the slot.
+     */
     private int finish(ChunkCopy copy) {
         List<String> expected = entries(source);
         assertThat(apply(source, new OwnershipCommand.GiveSlots(1, 2, SLOT, SLOT, 0)))

@@ -286,7 +286,10 @@ final class CommitProtocolTest {
         shard.apply(new TransactionCommand.Heartbeat(0, List.of(id(1)), List.of()));
     }
 
-    /** Checks the only prepared transaction every 250 ms, as the resolver does. */
+    /**
+     * Checks the liveness of the only prepared transaction every 250 ms, as the resolver of abandoned transactions
+     * does.
+     */
     private List<Liveness.Action> passes(int count) {
         List<Liveness.Action> actions = new ArrayList<>();
         for (int pass = 0; pass < count; pass++) {
@@ -325,7 +328,7 @@ final class CommitProtocolTest {
         return fields;
     }
 
-    /** Makes the shard rebuild its locks from the stored intents, as a restart does. */
+    /** Makes the shard rebuild its locks from the stored writes of prepared transactions, as a restart does. */
     private void rebuild() {
         shard.apply(new OwnershipCommand.RaiseEpoch(epoch, ++epoch));
     }

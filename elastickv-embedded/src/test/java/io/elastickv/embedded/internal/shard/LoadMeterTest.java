@@ -203,8 +203,8 @@ final class LoadMeterTest {
     }
 
     /**
-     * If the slot were reported before its keys, the planner would isolate the slot although a single key causes the
-     * load.
+     * A hot slot must be reported together with its hot keys. If the slot were reported first, the planner would move
+     * the slot into a shard of its own, although a single key causes the load.
      */
     @Test
     void aSlotThatCarriesMostIsToldTogetherWithItsKeys() {

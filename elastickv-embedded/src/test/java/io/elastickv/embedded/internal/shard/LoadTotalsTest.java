@@ -8,7 +8,10 @@ class LoadTotalsTest {
 
     private static final byte[] KEY = {1};
 
-    /** Monitoring systems take a counter that decreases for a restart, and would report a burst of load. */
+    /**
+     * Load counters must never decrease. A monitoring system interprets a decrease as a restart, and would then report
+     * a false burst of load.
+     */
     @Test
     void totalsDoNotDecreaseWhenSlotsLeaveTheShard() {
         LoadMeter meter = new LoadMeter(0, 99);

@@ -39,7 +39,10 @@ final class LocalSlotTest {
         return earlier;
     }
 
-    /** Returns the condition that describes the result, or null if the read was refused. */
+    /**
+     * Reads a key, and returns a precondition that holds as long as the key stays as it was read. Returns null if the
+     * read was refused.
+     */
     private Precondition read(String key) {
         LocalSlot.Result result = local.read(List.of(b(key)), null, this::countedEarlier, shard.nowMillis);
         if (result == null) {

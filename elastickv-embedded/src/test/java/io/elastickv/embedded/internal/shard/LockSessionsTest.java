@@ -209,7 +209,10 @@ final class LockSessionsTest {
                 .containsExactly("01000000000000000100000000000000010102904e016e037b617d01c0843d0100");
     }
 
-    /** A new epoch makes a replica rebuild its indexes from the entries, as a restart does. */
+    /**
+     * Changing the shard's ownership epoch makes a replica rebuild its indexes from the stored entries, as a restart
+     * does.
+     */
     @Test
     void randomCommandsNeverOverbookALockAndDoNotDependOnRebuilds() {
         SplittableRandom random = new SplittableRandom(1);

@@ -202,8 +202,8 @@ final class RandomLog {
     }
 
     /**
-     * Applies to {@code other} all entries that it has not applied yet, and asserts that each entry has its original
-     * result.
+     * Brings the state machine {@code other} up to date by applying the log entries that it lacks. Asserts that each
+     * entry produces the same result as the first time.
      */
     void replayOn(ShardStateMachine other) {
         long from = other.appliedIndex();

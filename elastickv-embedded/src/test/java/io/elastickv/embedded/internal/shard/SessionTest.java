@@ -124,8 +124,9 @@ class SessionTest {
     }
 
     /**
-     * Before a merge, one of the two shards has applied a command and then evicted the command's session for lack of
-     * space. The other shard has not evicted the session.
+     * Two shards know the same client session. One shard applies a command of the session, and then evicts the session
+     * for lack of space. The other shard keeps the session. After the shards are merged, the session must count as
+     * closed.
      */
     @Test
     void whatOneOfTwoShardsHasClosedIsNotOpenAfterTheyAreMerged() {
@@ -223,8 +224,8 @@ class SessionTest {
     }
 
     /**
-     * The stored results of departed clients are evicted. A client that retries a command whose result was evicted is
-     * notified, and the command is not applied.
+     * A shard stores command results for retries, and evicts the results of clients that have left. If a client retries
+     * a command whose result was evicted, the shard tells the client so and does not apply the command again.
      */
     @Test
     void resultsOfSessionsUsedLongestAgoGiveWayToOthers() {
@@ -258,7 +259,8 @@ class SessionTest {
     }
 
     /**
-     * A node of the first version and a current node must retain the same results until a log entry changes the limits.
+     * New limits on stored command results take effect only through a log entry. Until that entry, a current node must
+     * retain the same results as a node of the first version.
      */
     @Test
     void limitsComeIntoForceByTheLog() {

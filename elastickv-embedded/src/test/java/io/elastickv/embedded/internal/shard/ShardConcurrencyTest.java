@@ -49,8 +49,8 @@ class ShardConcurrencyTest {
     }
 
     /**
-     * Runs the writer and the readers for {@link #RUN_NANOS}, and for longer if the readers have not yet completed more
-     * than {@code leastChecks} checks.
+     * Runs the writer and the readers for at least {@link #RUN_NANOS}. The run continues until the readers have
+     * completed more than {@code leastChecks} checks.
      */
     private void run(int leastChecks, Runnable writer, Runnable reader) throws Exception {
         List<Future<?>> results = new ArrayList<>();
@@ -128,8 +128,8 @@ class ShardConcurrencyTest {
     }
 
     /**
-     * Clearing frees chunks that similar values then reuse. A reader must never mistake a chunk of another value for a
-     * chunk of its own.
+     * Large values are stored in chunks. Clearing the store frees the chunks, and new values then reuse the memory. A
+     * concurrent reader must never return a value that contains a chunk of another value.
      */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
@@ -202,8 +202,8 @@ class ShardConcurrencyTest {
     }
 
     /**
-     * Every scan must return the keys that exist throughout the scan, even while maps grow, move entries and are
-     * cleared.
+     * A scan must return every key that exists during the whole scan. This must hold even while the underlying hash
+     * tables grow, move entries and are cleared.
      */
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
@@ -219,7 +219,8 @@ class ShardConcurrencyTest {
             }
             Runnable writer = () -> {
                 if (random.nextBoolean()) {
-                    // A value of a different length moves the entry within its map or to the next map.
+                    // Writing a value of a different length moves the entry, either within its hash table or to the
+                    // table that replaces it.
                     shard.put("stay" + random.nextInt(3_000), "x".repeat(random.nextInt(600)));
                 } else if (random.nextBoolean()) {
                     shard.put("go" + random.nextInt(5_000), "y".repeat(random.nextInt(100)));

@@ -56,8 +56,9 @@ class ShardModelTest {
                 for (ShardStateMachine machine : machines) {
                     CommandResult result = machine.apply(index, entry.clone());
                     if (command instanceof Command.EvictExpired) {
-                        // The model removes expired entries immediately, but the state machines remove them only on
-                        // access. The state machines are therefore compared with each other.
+                        // Compare the state machines with each other instead of with the model. The model removes
+                        // expired entries immediately, but the state machines remove an expired entry only when the
+                        // entry is accessed.
                         expected =
                                 ResultCodec.encode(machines.get(0) == machine ? result : ResultCodec.decode(expected));
                     }

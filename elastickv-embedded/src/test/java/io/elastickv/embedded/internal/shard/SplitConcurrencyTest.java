@@ -45,9 +45,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Splits shards under load. Each shard has a thread that writes and occasionally takes a checkpoint, while other
- * threads read and scan. Two keys in each slot hold numbers with a constant sum. A reader that sees a different sum has
- * seen half of a write, or has mixed values from both sides of a split.
+ * Splits shards under load. Each shard has a thread that writes and occasionally takes a checkpoint. Other threads read
+ * and scan.
+ *
+ * <p>Two keys in each slot hold numbers with a constant sum. A different sum means that the reader saw half of a write,
+ * or mixed values from before and after a split.
  */
 class SplitConcurrencyTest {
 

@@ -55,7 +55,10 @@ final class SplitWorld implements AutoCloseable {
 
     private record Sent(long session, long sequence, long ackedBelow, Command command, byte[] result) {}
 
-    /** One replica of every shard. The splits in the logs create the replicas. */
+    /**
+     * One replica of every shard. A new shard's replica is created when the parent's replica applies the split in its
+     * log.
+     */
     static final class Replicas implements SplitHost, AutoCloseable {
 
         final Map<Integer, ShardStateMachine> machines = new TreeMap<>();
@@ -89,7 +92,7 @@ final class SplitWorld implements AutoCloseable {
     private record Given(
             OwnershipCommand.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
 
-    /** A copy of slots that has started while the right shard still serves them. */
+    /** A merge's copy of slots from the right-hand shard, which has started while that shard still serves the slots. */
     private record Copying(Shard left, long leftEpoch, Shard right, long rightEpoch, ChunkCopy copy) {
         boolean canContinue() {
             return left.epoch == leftEpoch && right.epoch == rightEpoch && copy.isValid();
@@ -236,7 +239,10 @@ final class SplitWorld implements AutoCloseable {
         }
     }
 
-    /** Returns the rejection that the command's keys alone cause, or null if the shard accepts the keys. */
+    /**
+     * Returns the rejection that the shard must give because of the command's keys, regardless of the stored data.
+     * Returns null if the shard accepts the keys.
+     */
     private static CommandResult refusal(Shard shard, Command command) {
         List<byte[]> keys = new ArrayList<>();
         if (command instanceof Command.Put put) {
@@ -520,8 +526,8 @@ final class SplitWorld implements AutoCloseable {
     }
 
     /**
-     * Sends all parts of a merge chunk except the last part, and returns the last part. May first send the parts of
-     * abandoned attempts.
+     * A merge sends each chunk of data in several parts. This method sends all parts of a chunk except the last, and
+     * returns the last part. The method may first send parts of earlier, abandoned attempts.
      */
     private Command allButTheLastPart(Shard left, Shard right, OwnershipCommand.GiveSlots give, MergeChunk piece) {
         for (long attempt = random.nextInt(3); ; attempt--) {
@@ -633,8 +639,8 @@ final class SplitWorld implements AutoCloseable {
     }
 
     /**
-     * Replays the entries that the shard's replica has not applied yet, and the logs of all shards that those entries
-     * split off.
+     * Replays the log entries that the shard's replica has not applied yet. If those entries split off new shards, also
+     * replays the logs of the new shards.
      */
     void replay(Replicas replicas, int shard) {
         ShardStateMachine machine = replicas.machines.get(shard);

@@ -138,7 +138,10 @@ final class SystemStateTest {
         return ((SlotAnswer.Changes) machine.query(query, now)).parts().get(0).changes();
     }
 
-    /** A new epoch makes a replica rebuild its in-memory structures from the entries, as a restart does. */
+    /**
+     * Changing the shard's ownership epoch makes a replica rebuild its in-memory structures from the stored entries, as
+     * a restart does.
+     */
     @Test
     void aReplicaThatIsRebuiltAgainAndAgainStaysLikeOneThatIsNot() {
         SplittableRandom random = new SplittableRandom(1);

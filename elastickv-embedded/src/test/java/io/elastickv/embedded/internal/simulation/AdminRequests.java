@@ -70,7 +70,10 @@ final class AdminRequests {
         };
     }
 
-    /** Returns a split point. It is usually the slot of a key, so that the split separates keys. */
+    /**
+     * Returns a slot at which to split the shard. The slot usually holds one of the test's keys, so that the split puts
+     * keys on both sides.
+     */
     private int slotOf(CatalogShard shard) {
         List<Keys.Key> inside = Keys.EVERYWHERE.stream()
                 .filter(key -> shard.slots().contains(key.slot())

@@ -20,7 +20,10 @@ final class BadSnapshots implements GroupSnapshots {
 
     /** The error in the checkpoint. */
     enum Mistake {
-        /** The checkpoint uses no copy-on-write view, so it contains the entries as they are at the time of writing. */
+        /**
+         * The checkpoint is written without a copy-on-write view. The checkpoint therefore wrongly includes changes
+         * that were made after its log index.
+         */
         NO_COPY_ON_WRITE,
         /** The checkpoint omits the client sessions. */
         WITHOUT_SESSIONS

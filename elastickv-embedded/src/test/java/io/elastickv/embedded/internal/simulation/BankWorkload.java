@@ -10,9 +10,11 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 
 /**
- * Transfers money between accounts in different slots. Every attempt of a transaction that reads all accounts must see
- * the correct total, even if that attempt never commits. An account with the initial balance is stored as an absent
- * key, so the transfers also create and delete keys.
+ * Transfers money between accounts in different slots. A transaction that reads all accounts must see the correct total
+ * in every attempt, even in an attempt that never commits.
+ *
+ * <p>When an account has exactly its initial balance, the account's key is deleted. The transfers therefore also create
+ * and delete keys.
  */
 final class BankWorkload extends Workload {
 

@@ -14,10 +14,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs blocking code, such as the body of a transaction, without giving up determinism. Each blocking task has its own
- * thread, but exactly one thread runs at a time. The simulation's thread hands control to a task and waits until the
- * task ends or blocks on an empty {@linkplain #newQueue queue}. Adding to that queue schedules an event that hands
- * control back to the task.
+ * Runs blocking code, such as the body of a transaction, while keeping the simulation deterministic. Each blocking task
+ * has its own thread, but exactly one thread runs at a time.
+ *
+ * <p>The simulation's thread hands control to a task and waits. Control returns when the task ends or blocks on an
+ * empty {@linkplain #newQueue queue}. Adding an element to that queue schedules a simulation event, which hands control
+ * to the task again.
  */
 final class CallerThreads {
 
@@ -28,7 +30,10 @@ final class CallerThreads {
                 return thread;
             });
 
-    /** A task that does not block or end within this real time is waiting for something outside the simulation. */
+    /**
+     * The real time within which a task must end or block on a simulated queue. A task that takes longer is waiting for
+     * something outside the simulation.
+     */
     private static final long STUCK_SECONDS = 60;
 
     /** Unwinds the stack of a task that is still blocked when the simulation ends. */

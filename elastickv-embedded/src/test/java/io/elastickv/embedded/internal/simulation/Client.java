@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated client. It keeps its sessions and the presumed leader of each group, and generates random operations. */
+/**
+ * A simulated client that generates random operations. The client remembers its sessions, and the node that it believes
+ * to lead each Raft group.
+ */
 final class Client {
 
     private final Simulation simulation;

@@ -45,8 +45,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies the environment that a real node gives to the components in {@link NodeStack}, for a process whose shards
- * split, merge and move.
+ * Connects the production components in {@link NodeStack} to a simulated process, in place of a real node. Used in
+ * scenarios where shards split, merge and move.
  */
 final class ElasticHost implements NodeStack.Host {
 
@@ -338,7 +338,8 @@ final class ElasticHost implements NodeStack.Host {
     }
 
     /**
-     * A request to the catalog. The request tries one node after another, as long as no attempt can have taken effect.
+     * A request to the catalog group, which stores the cluster's layout. The request is sent to one node after another.
+     * The retries stop as soon as an attempt may have taken effect.
      */
     private abstract class CatalogCall<T> {
 

@@ -13,8 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes ephemeral entries, closes some of them, and replaces others with ordinary values. In the end, exactly the
- * ordinary values and the open entries of living processes must exist.
+ * Writes ephemeral entries, closes some of them, and replaces others with ordinary values. In the end, all ordinary
+ * values must exist. An ephemeral entry must exist only if it is still open and its process is alive, and must exist in
+ * that case.
  */
 final class EphemeralWorkload extends Workload {
 
@@ -27,7 +28,10 @@ final class EphemeralWorkload extends Workload {
         final ClientLayer client;
         final Bytes key;
 
-        /** The handle, from the end of the write until the entry is closed or has ended. */
+        /**
+         * The handle of the ephemeral entry. The field is set when the write completes, and is cleared when the entry
+         * is closed or ends.
+         */
         @Nullable
         EphemeralEntry open;
 

@@ -7,10 +7,11 @@ import java.util.SplittableRandom;
 /**
  * One injected fault.
  *
- * @param number the fault's number in its scenario, by which {@code -Dsim.faults} selects it
+ * @param number the fault's number within the scenario; {@code -Dsim.faults} selects faults by these numbers
  * @param atNanos the time at which the fault starts
  * @param node the affected node, if the fault affects a single node
- * @param hitsLeader whether the fault affects the leader of a random group instead, if that group has a leader
+ * @param hitsLeader whether the fault targets the leader of a random Raft group instead of the given node; if that
+ *     group has no leader, the given node is the target
  * @param other the second node, for faults that involve two nodes
  * @param lastsNanos the duration of the fault
  * @param seed the seed for the fault's remaining random choices
@@ -59,7 +60,10 @@ record Fault(int number, Kind kind, long atNanos, int node, boolean hitsLeader, 
             return this == BIT_FLIP || this == WIPE || this == MOVE;
         }
 
-        /** Returns whether the fault makes storage fail, which looks like any other crash to the services. */
+        /**
+         * Returns whether the fault is a storage failure. To services such as locks and transactions, a storage failure
+         * looks like any other crash.
+         */
         boolean isStorageError() {
             return this == WRITE_ERROR
                     || this == READ_ERROR

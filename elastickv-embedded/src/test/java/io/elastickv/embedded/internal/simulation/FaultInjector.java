@@ -155,7 +155,10 @@ final class FaultInjector {
         }
     }
 
-    /** Kills the process. If the process has services, it sometimes closes them first. */
+    /**
+     * Kills the node's process. If the process runs services such as locks and watches, this method sometimes closes
+     * the services first.
+     */
     private void stop(Node node, long lasts, SplittableRandom random) {
         SimProcess process = node.process();
         Runnable kill = () -> {
@@ -203,8 +206,8 @@ final class FaultInjector {
     }
 
     /**
-     * Returns whether the node may lose data. No protocol survives the loss of a majority, so any replica that was lost
-     * earlier must have been replaced.
+     * Returns whether the simulation may destroy data on this node. The answer is true only if every replica that was
+     * lost earlier has been replaced, because no protocol survives the loss of a majority.
      */
     private boolean mayLose(Node node) {
         return noneIsDamaged() && node.state != Node.State.REFUSED && simulation.operator.canLoseOne();

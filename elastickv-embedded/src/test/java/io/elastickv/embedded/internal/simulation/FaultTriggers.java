@@ -11,13 +11,16 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * Aims faults at the calls of the services. A call takes a few milliseconds, so a fault at a random time would rarely
- * hit one. Each fault is therefore accompanied by a burst of calls, and most faults wait for one of the burst's
- * commands.
+ * Times faults so that they hit running calls of services such as locks and transactions. A call takes only a few
+ * milliseconds, so a fault at a random time would rarely hit a call. Each fault therefore comes with a burst of calls.
+ * Most faults are injected when a command of that burst is applied.
  */
 final class FaultTriggers {
 
-    /** A fault whose command is not applied within this time happens anyway. */
+    /**
+     * The longest time that a fault waits for its triggering command to be applied. After this time, the fault is
+     * injected anyway.
+     */
     private static final long MAX_DELAY_NANOS = 150 * MILLI;
 
     private record Armed(Predicate<Command> trigger, Runnable fault) {}

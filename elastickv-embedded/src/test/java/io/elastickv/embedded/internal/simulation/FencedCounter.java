@@ -11,9 +11,11 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 
 /**
- * A counter that only the holder of an exclusive lock or a leadership increments, with writes that require the holder's
- * fence. The counter shows whether a former holder's write took effect after the next holder's grant: a holder reads
- * the counter when its grant begins, and the counter may then grow only by the holder's own writes.
+ * A counter that detects late writes of a former lock holder or leader. Only the current holder increments the counter.
+ * Each write is fenced, which means that the store must refuse the write once the writer is no longer the holder.
+ *
+ * <p>A new holder first reads the counter. From then on, the counter may grow only through that holder's writes. Any
+ * other growth means that a former holder's write took effect too late.
  */
 final class FencedCounter {
 
@@ -36,7 +38,7 @@ final class FencedCounter {
         return new Writer(client, fence);
     }
 
-    /** Writes with one fence, whether or not that fence is still held. */
+    /** Writes to the counter with the fencing token of one lock grant, even if that grant has already ended. */
     final class Writer {
         private final ClientLayer client;
         private final Fence fence;

@@ -69,9 +69,13 @@ final class Histories {
     }
 
     /**
-     * Checks the history of a counter, and returns a description of the violation or null. Each increment must return a
-     * different number, and the results of increments and reads must agree with real-time order. A number that no
-     * increment returned must belong to an increment with an unknown outcome.
+     * Checks the history of a counter. Returns a description of a violation, or null if there is none. The rules are:
+     *
+     * <ul>
+     *   <li>Each increment returns a different number.
+     *   <li>The results of increments and reads agree with the real-time order of the operations.
+     *   <li>If a number is skipped, an increment with an unknown outcome must account for that number.
+     * </ul>
      */
     private static @Nullable String checkCounter(List<Counted> operations) {
         List<Counted> succeeded = new ArrayList<>();
@@ -99,7 +103,8 @@ final class Histories {
                         + " had been seen";
             }
         }
-        // Each number up to the highest observed value must come from one increment that began before the observation.
+        // If an operation saw the value N, then each number from 1 to N must come from one increment that began before
+        // the value was seen.
         succeeded.sort(Comparator.comparingLong(Counted::value).thenComparing(Counted::read));
         startsOfUnknown.sort(null);
         long made = 0;

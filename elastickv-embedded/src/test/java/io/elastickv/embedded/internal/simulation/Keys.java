@@ -37,7 +37,9 @@ final class Keys {
 
     private static final List<List<Key>> BY_GROUP = new ArrayList<>();
 
-    /** The keys of elastic scenarios, which are spread over the whole slot range. */
+    /**
+     * The keys for scenarios in which shards split, merge and move. These keys are spread over the whole slot range.
+     */
     static final List<Key> EVERYWHERE;
 
     static {

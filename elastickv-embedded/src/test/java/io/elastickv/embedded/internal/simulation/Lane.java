@@ -60,7 +60,10 @@ final class Lane {
 
     private int unresolved;
     private boolean openingSession;
-    /** The log time that must be reached before the current read can be answered, or 0 if there is none. */
+    /**
+     * The time that the shard's log must reach before the current read can be answered, or 0 if the read need not wait.
+     * The log's time is the largest timestamp of the applied commands.
+     */
     private long timeNeeded;
     /** The log time that was reached for the current read, or 0. A range read keeps this time when it is repeated. */
     private long timeReached;
@@ -124,7 +127,7 @@ final class Lane {
         if (client.owners != null) {
             redirectTo(client.owners.owner(current.key().slot()));
         }
-        // A lane that reads from a fixed node must still send AdvanceTime to the leader.
+        // Even a client thread that reads from a fixed node must send the AdvanceTime command to the leader.
         int node = onlyNode >= 0 && timeNeeded == 0
                 ? onlyNode
                 : client.target(group, current.kind().reads());
@@ -170,8 +173,8 @@ final class Lane {
     }
 
     /**
-     * Directs the operation to the current owner of its slot. An operation that may have been applied keeps its session
-     * and sequence number (ADR 0014).
+     * Redirects the operation to the shard that now owns the operation's slot. If an earlier attempt may have been
+     * applied, the operation keeps the same session and sequence number, so that it cannot be applied twice (ADR 0014).
      */
     private void redirectTo(int owner) {
         Session mine = session;

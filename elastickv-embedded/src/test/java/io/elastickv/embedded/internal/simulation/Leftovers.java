@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the state of services that remains in the shards, although nobody uses that state any more. */
+/**
+ * Finds leftover data of services, such as locks and transactions, that the shards still store although nothing uses
+ * the data any more.
+ */
 final class Leftovers {
 
     private final Simulation simulation;
@@ -55,7 +58,10 @@ final class Leftovers {
                 : shard.store().keys(owned.first(), owned.last(), ReservedKeys.systemPrefix(kind), Integer.MAX_VALUE);
     }
 
-    /** Describes an intent or a commit record on any replica, or returns null if there is none. */
+    /**
+     * Describes a prepared write or a commit record that a transaction has left on any replica. Returns null if there
+     * is none.
+     */
     @Nullable
     String ofTransactions() {
         return find(replica -> {

@@ -10,13 +10,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks a history of operations that read lists and append to them, as Elle does (Kingsbury and Alvaro, VLDB 2020). A
- * list is a text in which each element is the number of an operation, followed by a comma. The history is strictly
- * serializable if the order of the appends, the reads and the real-time order together contain no cycle.
+ * Checks a history of operations that read lists and append to lists, as the Elle checker does (Kingsbury and Alvaro,
+ * VLDB 2020). A list is stored as text. Each element is the number of the appending operation, followed by a comma.
+ *
+ * <p>The order of the appends, the results of the reads, and real time each require some operations to precede others.
+ * The history is strictly serializable if these requirements together contain no cycle.
  */
 final class ListHistory {
 
-    /** An atomic operation that reads some lists and appends its number to some of those lists. */
+    /**
+     * An atomic operation that reads several lists, and appends the operation's number to some of the lists that were
+     * read.
+     */
     static final class Operation {
         final ServiceCall call;
         private final int number;
@@ -122,7 +127,10 @@ final class ListHistory {
         }
     }
 
-    /** Orders a read after the last append that it saw, and before the first append that it did not see. */
+    /**
+     * Records where a read belongs in the order of operations. The read follows the last append in the list that was
+     * read, and precedes the next append to that list.
+     */
     private static void orderRead(Operation reader, Bytes key, String seen, String finalList, List<Operation> order) {
         boolean appends = reader.appends.contains(key);
         if (!finalList.startsWith(appends ? seen + reader.element() : seen)) {

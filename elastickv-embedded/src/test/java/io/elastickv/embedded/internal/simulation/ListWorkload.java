@@ -55,8 +55,9 @@ final class ListWorkload extends Workload {
     }
 
     /**
-     * Reads lists twice on one node, the second time just after another node has appended to a list. The second read
-     * must see the append, even if the first read is still in progress and the two reads could share their work.
+     * Reads lists twice on one node. Between the starts of the two reads, another node completes an append to one of
+     * the lists. The second read must see that append. The first read may still be running, so the second read must not
+     * simply reuse its result.
      */
     private void readAroundAppend(ClientLayer reader, List<Bytes> keys) {
         transact(reader, keys, List.of(), () -> {});

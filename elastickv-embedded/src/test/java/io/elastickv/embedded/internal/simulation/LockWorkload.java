@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Acquires and releases a mutex and a semaphore. Holders of the mutex write to a {@link FencedCounter}, and sometimes
- * continue to write after their grant has ended. Some holders keep their grant for longer than a lease.
+ * Acquires and releases a mutex and a semaphore. A holder of the mutex writes to a {@link FencedCounter}, and sometimes
+ * keeps writing after losing or releasing the mutex. Some holders keep the lock for longer than one lease period.
  */
 final class LockWorkload extends Workload {
 
@@ -27,7 +27,10 @@ final class LockWorkload extends Workload {
     private static final int MAX_REQUESTS = 8;
 
     private final List<Lock> locks;
-    /** Whether an operator forces locks open. A holder may then report that it holds a lock that it has lost. */
+    /**
+     * Whether a simulated operator releases locks by force. If so, a former holder may still believe that it holds the
+     * lock.
+     */
     private final boolean forcesLocks;
 
     private final List<ServiceCall> requests = new ArrayList<>();
@@ -110,7 +113,10 @@ final class LockWorkload extends Workload {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** A token must exceed the tokens granted before the request. A mutex that is held must have the newest token. */
+    /**
+     * Checks the fencing token of a lock grant. The token must exceed all tokens that were granted before this lock
+     * request started. The current holder of a mutex must have the newest token.
+     */
     private void checkToken(Lock lock, ServiceCall call, Grant grant, long earlierToken) {
         long token = grant.fence().token();
         long floor = lock.permits == 1 && grant.isHeld() && !forcesLocks ? lock.newestToken : earlierToken;

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Turns swallowed exceptions into violations. Event loops and callbacks survive an unexpected exception by logging it,
- * which would hide the defect from the simulation.
+ * Reports logged exceptions as violations. Event loops and callbacks log an unexpected exception and continue, so the
+ * simulation would otherwise miss the defect.
  */
 final class LoggedErrors extends TurboFilter {
 

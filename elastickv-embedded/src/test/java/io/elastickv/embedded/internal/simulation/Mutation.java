@@ -71,8 +71,8 @@ class Mutation {
     }
 
     /**
-     * Returns whether the simulation checks that a node stops after a fault. A mutation disables this check if the bug
-     * must be detected by its consequences.
+     * Returns whether the simulation checks that a node stops after a fault. A planted bug can disable this check, so
+     * that the simulation has to detect the bug by its later consequences.
      */
     boolean watchesFailStop() {
         return true;
@@ -128,7 +128,10 @@ class Mutation {
         return real;
     }
 
-    /** Returns the command that is proposed in place of a driver's change to the catalog. */
+    /**
+     * Returns the command to propose when the placement driver changes the catalog (the stored cluster layout). A
+     * planted bug can return a different command.
+     */
     Command ofDriver(Command change) {
         return change;
     }

@@ -65,7 +65,10 @@ final class Network {
         return true;
     }
 
-    /** Sends a request or a response. These messages are never duplicated, because a client counts its attempts. */
+    /**
+     * Sends a client's request or a response. The network never duplicates these messages, because a client relies on
+     * knowing how many attempts it has sent.
+     */
     void call(int from, int to, Runnable delivery) {
         messages++;
         if (!isLost(from, to)) {

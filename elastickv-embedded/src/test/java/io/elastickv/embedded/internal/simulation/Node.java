@@ -36,7 +36,10 @@ final class Node {
     final String name;
     final SimulatedDisk disk;
 
-    /** The member IDs of this node's replicas, by group. A real node stores them durably in its data directory. */
+    /**
+     * The member ID of this node's replica in each Raft group. A real node stores these IDs durably in the data
+     * directory.
+     */
     final TreeMap<Integer, String> holds = new TreeMap<>();
 
     /**

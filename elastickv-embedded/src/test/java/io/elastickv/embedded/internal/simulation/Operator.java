@@ -18,9 +18,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which nodes should host each group, and reaches that placement one change at a time. The operator creates
- * replicas, has them added, promoted and removed, and deletes the replicas of former members. It can inspect every node
- * directly, but sends its changes to the leader and relies only on committed configurations.
+ * Decides which nodes should host each Raft group, and reaches that placement one change at a time. The operator
+ * creates replicas, asks the leader to add, promote and remove members, and deletes the replicas of former members.
+ *
+ * <p>The operator can inspect every node directly, but relies only on committed configurations.
  */
 final class Operator {
 
@@ -31,7 +32,8 @@ final class Operator {
     private final List<TreeSet<Integer>> wanted = new ArrayList<>();
 
     /**
-     * For each group, the members of committed configurations, with the latest commit index at which each was a member.
+     * For each group, a map of every member that was seen in a committed configuration. The value is the latest commit
+     * index at which the member still belonged to the group.
      */
     private final List<Map<String, Long>> seen = new ArrayList<>();
 

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks Raft's safety properties (Ongaro, figure 3.2) for all groups, at the event that violates them. The oracle
- * records a violation instead of throwing it, because an event loop would catch the exception.
+ * Checks Raft's safety properties (Ongaro, figure 3.2) for all groups after each event, so that a violation is found at
+ * the event that causes it. A violation is recorded instead of thrown, because an event loop would catch the exception.
  */
 final class Oracle {
 
@@ -24,7 +24,8 @@ final class Oracle {
         /** A digest of each entry and the term of its predecessor, by index and term. */
         final Map<Long, Long> entries = new HashMap<>();
 
-        // By index: the digest of the first application, the entry's term, and the term in which it was first applied.
+        // Three values for each log index: the digest from the first replica that applied the entry, the entry's term,
+        // and that replica's term at the time.
         long[] applied = new long[256];
         long[] appliedTerm = new long[256];
         long[] appliedInTerm = new long[256];

@@ -13,9 +13,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the order in which commands are first applied across all shards, and checks three properties. A command takes
- * effect only once. A slot is never served by a shard with an older epoch than a previous owner. The versions of a key
- * only increase.
+ * Observes the commands of all shards in the order in which they are first applied, and checks three properties:
+ *
+ * <ul>
+ *   <li>A command takes effect only once.
+ *   <li>The ownership epoch of the shard that serves a slot never decreases.
+ *   <li>The versions of a key only increase.
+ * </ul>
  */
 final class OwnershipChecker {
 

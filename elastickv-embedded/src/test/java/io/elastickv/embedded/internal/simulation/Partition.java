@@ -23,8 +23,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A partition of the simulation. This class translates a {@link PartitionRequest} into the command or query that the
- * public API sends for the same operation, and translates the results back.
+ * A partition (a group of sorted keys in one slot) that the simulation uses. This class converts a
+ * {@link PartitionRequest} into the command or query that the public API would send. The class also converts the
+ * results back.
  */
 record Partition(String prefix, int slot) {
 
@@ -32,8 +33,9 @@ record Partition(String prefix, int slot) {
     static final int KEYS = 48;
 
     /**
-     * The partitions share their slots with keys of {@link Keys#EVERYWHERE}, and the first two partitions are adjacent.
-     * A range operation that exceeds its bounds therefore affects other keys.
+     * The partitions of the simulation. Each partition has neighbors in key order: its slot also holds keys of
+     * {@link Keys#EVERYWHERE}, and the first two partitions are adjacent. If a faulty range operation exceeds its
+     * bounds, the operation hits those neighbors, and the simulation can detect the bug.
      */
     static final List<Partition> ALL = List.of(of("{R0}p"), of("{R0}q"), of("{R3}p"));
 

@@ -28,8 +28,9 @@ final class PartitionHistory {
     private static final int OPERATIONS_SHOWN = 12;
 
     /**
-     * The search prefers to reorder this many completed operations over assuming that one more unknown write took
-     * effect. A depth-first search would try all subsets of the unknown writes before it corrected a wrong order.
+     * The search cost of assuming that one more write with an unknown outcome took effect. The assumption costs as much
+     * as reordering this many completed operations. Without this cost, a depth-first search would try all subsets of
+     * the unknown writes before correcting a wrong order.
      */
     private static final int UNKNOWN_WRITE_PENALTY = 8;
 
@@ -96,7 +97,8 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // A configuration adds nothing if the same state was reached with a subset of its unknown writes.
+            // Skip this configuration if the search has already reached the same state using only a subset of its
+            // unknown-outcome writes.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {
@@ -128,7 +130,8 @@ final class PartitionHistory {
             Operation operation = completed.get(i);
             if (operation.request.reads()
                     && operation.request.applyTo(current.entries).equals(operation.result)) {
-                // A read changes nothing, so placing a matching read first excludes no valid order.
+                // If a read's result matches the current state, place the read next. A read changes nothing, so this
+                // choice cannot rule out a valid order.
                 return List.of(new Configuration(with(current.completed, i), current.unknown, current.entries));
             }
             candidates.add(i);

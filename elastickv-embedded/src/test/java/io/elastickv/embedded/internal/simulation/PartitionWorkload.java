@@ -163,8 +163,8 @@ final class PartitionWorkload {
     }
 
     /**
-     * Records a page as a read of everything that the page claims to cover. A page without a cursor covers the whole
-     * range, and any other page covers the keys up to its cursor.
+     * Records a page of results as a read of the whole key range that the page covers. The last page has no cursor and
+     * covers the whole requested range. Any other page covers the keys up to its cursor.
      */
     private void answered(Call.InPartition call, Page request, RangePage page, long invokedNanos) {
         Partition partition = call.partition();

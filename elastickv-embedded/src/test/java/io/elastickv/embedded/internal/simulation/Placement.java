@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
-/** Runs the placement driver's planning passes while this process leads the catalog, as a real node does. */
+/**
+ * Runs the placement driver, which plans splits, merges and moves of shards. As in a real node, the driver runs only
+ * while this process is the Raft leader of the catalog (the stored cluster layout).
+ */
 final class Placement implements EventSink {
 
     /** Aborts the planning pass of a driver whose process has died. The driver must not catch this error. */
@@ -111,8 +114,9 @@ final class Placement implements EventSink {
     // ---- waiting
 
     /**
-     * Runs the simulation until the future completes or times out. Another driver may run a planning pass during this
-     * wait. This driver then continues only after that pass, like a slow thread.
+     * Runs the simulation until the future completes or times out. During this wait, the simulation may start a
+     * planning run of another placement driver. This method then returns only after that run has ended, as if the
+     * waiting thread were slow.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

@@ -88,7 +88,10 @@ enum PlantedBug {
     /** A follower commits entries that it has not verified against the leader's log. */
     FOLLOWERS_COMMIT_WHAT_IS_NOT_VERIFIED(new Broken(BrokenCores.Rule.COMMIT_VERIFIED)),
 
-    /** Committed entries are read from the log file before they have replaced a deposed leader's entries there. */
+    /**
+     * A replica reads committed entries from the log file too early. At that time, the file still holds the entries of
+     * a deposed leader at the same indexes.
+     */
     THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN(new Broken(
             BrokenCores.Rule.READ_BACK_DURABLE, Fault.Kind.CUT_LEADER_OFF, Fault.Kind.SLOW_DISK, Fault.Kind.CAMPAIGN)),
 
@@ -141,7 +144,10 @@ enum PlantedBug {
         }
     }),
 
-    /** A checkpoint is written without copy-on-write, so it contains changes made after its index. */
+    /**
+     * A checkpoint is written without copy-on-write. The checkpoint therefore contains changes from after the
+     * checkpoint's log index.
+     */
     CHECKPOINTS_WITHOUT_COPY_ON_WRITE(new Mutation() {
         @Override
         GroupSnapshots snapshots(Replica replica, GroupSnapshots real) {
@@ -166,7 +172,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A node that lost its disk rejoins and votes under its old identity. */
+    /** A node whose disk was lost rejoins the group and votes under the old member identity. */
     WIPED_NODES_COME_BACK_AS_THEMSELVES(new Mutation() {
         @Override
         Set<Fault.Kind> faults() {
@@ -215,7 +221,10 @@ enum PlantedBug {
         }
     }),
 
-    /** A shard does not recognize a retry that carries another shard's session. */
+    /**
+     * After a slot has moved, the new owner does not recognize a retried command whose session was opened in the old
+     * shard.
+     */
     SESSIONS_ARE_NOT_HANDED_OVER(new Elastic() {
         @Override
         Set<Fault.Kind> faults() {

@@ -20,8 +20,8 @@ class PlantedBugsTest {
     private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 1_000);
 
     /**
-     * The seeds that most recently exposed the rare bugs. The test tries such a seed first, and searches all seeds if
-     * that seed does not expose the bug.
+     * For each rare bug, the seed that most recently exposed the bug. The test tries that seed first. If the bug does
+     * not show, the test searches all seeds.
      */
     private static final Map<PlantedBug, Integer> SHOWN_BY = Map.of(
             PlantedBug.READS_WITHOUT_A_ROUND, 16,

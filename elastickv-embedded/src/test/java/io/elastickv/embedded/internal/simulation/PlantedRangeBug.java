@@ -44,7 +44,10 @@ enum PlantedRangeBug {
         }
     }),
 
-    /** The last entry of a lazily deleted range stays visible, although the result of the delete includes the entry. */
+    /**
+     * A large range delete, which frees its entries in the background, leaves the last entry of the range visible. The
+     * delete's result still counts that entry as deleted.
+     */
     A_LAZILY_DELETED_ENTRY_STAYS_VISIBLE(new InRanges() {
         @Override
         Object apply(Replica replica, long index, byte[] payload) {
@@ -79,7 +82,10 @@ enum PlantedRangeBug {
         }
     }),
 
-    /** A shard answers a page of a partition that has moved to another shard with an empty page. */
+    /**
+     * A shard receives a page request for a partition that has moved to another shard, and wrongly returns an empty
+     * page.
+     */
     PAGES_OF_MOVED_PARTITIONS_ARE_EMPTY(new InRanges() {
         @Override
         QueryResult answer(Query query, QueryResult real) {

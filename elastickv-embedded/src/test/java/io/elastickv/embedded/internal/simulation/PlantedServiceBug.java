@@ -73,7 +73,10 @@ enum PlantedServiceBug {
                     Kind.LOCKS,
                     batch -> without(batch, required -> required.condition() instanceof Precondition.Held))),
 
-    /** A shard measures only half of a lease, so the lock passes on while its holder still relies on the lease. */
+    /**
+     * A shard expires a lock's lease after only half of the lease time. The lock passes to the next holder while the
+     * old holder still relies on the lease.
+     */
     LEASES_EXPIRE_EARLY(LockWorkload.EXCLUSION, new InService(Kind.LOCKS) {
         @Override
         Command rewrite(Command command) {
@@ -88,7 +91,10 @@ enum PlantedServiceBug {
         }
     }),
 
-    /** A shard confirms a renewal without recording it, and elects a second leader when the old lease ends. */
+    /**
+     * A shard confirms the renewal of an election lease, but does not record the renewal. When the old lease ends, the
+     * shard grants the leadership to a second candidate.
+     */
     RENEWALS_ARE_NOT_RECORDED(ElectionWorkload.PROPERTY, new InService(Kind.ELECTIONS) {
         @Override
         Command rewrite(Command command) {
@@ -121,7 +127,7 @@ enum PlantedServiceBug {
                     : Stream.concat(changes.stream(), Stream.of(changes.get(changes.size() - 1)))
                             .toList()));
 
-    /** The start of the message of the violation that counts as a detection. */
+    /** The expected start of the violation message. Only a violation with this message counts as detecting the bug. */
     final String symptom;
 
     @SuppressWarnings("ImmutableEnumChecker") // Mutations are stateless.
@@ -199,7 +205,7 @@ enum PlantedServiceBug {
         }
     }
 
-    /** A bug that changes the list of changes in each answer to a poll from another node. */
+    /** A bug that alters the list of watch events in each response that a shard sends to a polling node. */
     private static final class InPolls extends InService {
         private final UnaryOperator<List<KeyChange>> change;
 

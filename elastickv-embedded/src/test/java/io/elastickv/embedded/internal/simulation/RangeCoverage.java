@@ -13,16 +13,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Counts the situations that range operations have met, so that a test notices when the simulation misses one. */
+/**
+ * Counts how often range operations meet each situation of interest, such as a concurrent split. A test can then notice
+ * if the simulation never reaches a situation.
+ */
 final class RangeCoverage {
 
     /** The store removes a range lazily if the range has more keys than this. */
     static final int SMALL_RANGE_KEYS = 32;
 
     /**
-     * A situation that the seeds must reach. An operation overlaps a split or a merge if the operation is in flight
-     * after the old shard has stopped serving the partition and before the new shard has applied its next command. An
-     * operation overlaps a crash if a process with a replica of the partition dies while the operation is in flight.
+     * A situation that the simulation must reach with at least one seed. Some situations are operations that overlap
+     * another event:
+     *
+     * <ul>
+     *   <li>An operation overlaps a split or a merge if the operation is in flight during the handover. The handover
+     *       starts when the old shard stops serving the partition, and ends when the new shard applies its next
+     *       command.
+     *   <li>An operation overlaps a crash if a process with a replica of the partition dies while the operation is in
+     *       flight.
+     * </ul>
      */
     enum Situation {
         READ_DURING_SPLIT,
@@ -35,7 +45,10 @@ final class RangeCoverage {
         LARGE_DELETE,
         /** The log contains a second attempt of a range delete that was already executed. */
         REPEATED_DELETE,
-        /** A merge has passed on a range delete that was applied while the partition was being copied. */
+        /**
+         * The source shard applied a range delete while a merge was copying the partition, and the merge forwarded the
+         * delete to the target shard.
+         */
         DELETE_DURING_COPY,
         /** A range read found an expired key, and had to record the expiry in the log. */
         READ_OF_EXPIRED_KEY,
@@ -46,7 +59,8 @@ final class RangeCoverage {
     }
 
     /**
-     * The owner of a slot, and the times at which the most recent events ended. An ongoing event ends in the future.
+     * The owner of a slot, and the end times of the most recent events that affected the slot. For an event that is
+     * still in progress, the end time lies in the future.
      */
     private static final class Timeline {
         int owner = -1;

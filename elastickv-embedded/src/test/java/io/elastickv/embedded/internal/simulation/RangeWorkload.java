@@ -18,11 +18,13 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 
 /**
- * Reads ranges in transactions, in two ways that a phantom would break.
+ * Runs two kinds of transactions that read key ranges. Both kinds give a wrong result after a phantom read, which
+ * misses a concurrently inserted key.
  *
  * <ul>
- *   <li>A transaction finds the highest number in two partitions, and inserts the next number under a new key. These
- *       transactions have no key in common, so only their ranges keep two of them from inserting the same number.
+ *   <li>Each transaction finds the highest number in two partitions, and inserts the next number under a new key. No
+ *       two transactions write the same key. Only the validation of the ranges that were read can therefore stop two
+ *       transactions from inserting the same number.
  *   <li>Plain puts add jobs to a queue, and a transaction removes the first job.
  * </ul>
  */
@@ -66,7 +68,10 @@ final class RangeWorkload extends Workload {
         }
     }
 
-    /** Calls that declare the same key share commits, and must then see each other's writes in their ranges. */
+    /**
+     * Returns a key for a transaction to declare. Transactions that declare the same key can be committed together.
+     * Their range reads must then see each other's writes.
+     */
     private List<Bytes> declaredKey() {
         return keys(random.nextBoolean() ? "shared" : "own" + lastId);
     }
@@ -159,7 +164,10 @@ final class RangeWorkload extends Workload {
         takenJobs.forEach(this::checkTake);
     }
 
-    /** A take must not skip a job that was in the queue during the whole call. */
+    /**
+     * Checks a call that took the first job from the queue. The call must not have skipped an earlier job that was in
+     * the queue during the whole call.
+     */
     private void checkTake(ServiceCall take, long job) {
         if (finalJobs.contains(job)) {
             run.violated("lost writes", take + " received job " + job + ", which is still in the queue");

@@ -221,7 +221,8 @@ final class Replica implements StateMachine, GroupListener {
                 Runnable answer =
                         () -> reply.answered(simulation.mutation.answer(query, machine.query(query, leaderWallMillis)));
                 if (query instanceof RangeQuery.Count) {
-                    // A real node counts on another thread, so the shard can change after the read was confirmed.
+                    // A real node counts keys on another thread. The shard can therefore change between the leader's
+                    // confirmation of the read and the count.
                     process.background(() -> {
                         if (process.replica(groupId) == Replica.this) {
                             answer.run();

@@ -52,7 +52,10 @@ final class Scenario {
     /** Whether shards split, merge and move. */
     final boolean elastic;
 
-    /** Whether the nodes call the services through the production client layer, in place of the simulated clients. */
+    /**
+     * Whether the nodes use services such as locks and transactions through the production client code. If so, these
+     * calls replace the simulated clients.
+     */
     final boolean services;
 
     /** Whether each client has an additional lane for the {@link PartitionWorkload}. */
@@ -63,7 +66,10 @@ final class Scenario {
 
     final DriverSettings driverSettings;
 
-    /** The target size of a merge chunk. A chunk can be larger if its slots grow after they were measured. */
+    /**
+     * The target size of one chunk of the data that a merge moves. A chunk can exceed this size if data is added to the
+     * chunk's slots after the slots were measured.
+     */
     final int pieceBytes;
 
     /** Whether leaders serve reads under leases. */
@@ -185,7 +191,10 @@ final class Scenario {
         return drawn;
     }
 
-    /** Returns the slots of a fixed shard. The services can use any slot, so their shards divide all slots. */
+    /**
+     * Returns the slots of a shard in a scenario without splits and merges. If the scenario uses services such as
+     * locks, the shards together cover all slots, because a service can use any slot.
+     */
     SlotRanges slotsOf(int group) {
         return services
                 ? SlotRanges.of(group * KeySlot.COUNT / groups, (group + 1) * KeySlot.COUNT / groups - 1)
@@ -226,8 +235,8 @@ final class Scenario {
     }
 
     /**
-     * Returns the remaining time of the clients' common pause. In idle scenarios, the clients pause for three of every
-     * eight election timeouts.
+     * Returns how much longer the current pause of all clients lasts. In idle scenarios, all clients pause together for
+     * three out of every eight election timeouts.
      */
     long pauseNanos(long nowNanos) {
         return idles ? Math.max(0, 3 * electionNanos - nowNanos % (8 * electionNanos)) : 0;

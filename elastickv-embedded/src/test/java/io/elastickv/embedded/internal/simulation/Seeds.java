@@ -123,7 +123,10 @@ final class Seeds {
         return e.getClass().getName() + (colon < 0 ? "" : message.substring(0, colon));
     }
 
-    /** Removes faults in progressively smaller batches, as long as the same property is still violated. */
+    /**
+     * Minimizes the list of faults of a failing scenario. The method leaves out groups of faults, first large groups
+     * and then smaller groups, as long as the same property is still violated.
+     */
     private static Set<Integer> shrink(Scenario scenario, String property) {
         long deadlineNanos = System.nanoTime() + SHRINK_NANOS;
         Set<Integer> needed = new TreeSet<>();

@@ -14,7 +14,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One call of the public API, with its outcome and its position in the real-time order of all calls. */
+/**
+ * One call of the public API. The object records the call's outcome, and when the call began and ended relative to all
+ * other calls.
+ */
 final class ServiceCall {
 
     enum Result {
@@ -34,7 +37,9 @@ final class ServiceCall {
     /** The {@linkplain ServiceRun#stamp stamp} of the call's start. */
     final long began;
 
-    /** The stamp of the call's end, or the largest value if the call has not ended. */
+    /**
+     * The position of the call's end in the order of all events, or {@code Long.MAX_VALUE} if the call has not ended.
+     */
     long ended = Long.MAX_VALUE;
 
     private final ServiceRun run;
@@ -58,7 +63,10 @@ final class ServiceCall {
         electionsBefore = run.simulation.oracle.elections;
     }
 
-    /** Allows the call to fail with {@link InvalidRequestException}, which reports a lost fence. */
+    /**
+     * Allows the call to fail with {@link InvalidRequestException}. A write fails in this way if the writer no longer
+     * holds the lock that guards the write.
+     */
     ServiceCall mayBeInvalid() {
         mayBeInvalid = true;
         return this;
@@ -107,7 +115,10 @@ final class ServiceCall {
         }
     }
 
-    /** Records that the call was a function call and has succeeded. The first elections are not failovers. */
+    /**
+     * Records that this call was a function call and has succeeded, in order to count the calls that survived a leader
+     * change. A group's first election does not count as a leader change.
+     */
     void noteFunctionResult() {
         if (run.simulation.oracle.elections > electionsBefore && beganNanos > 2 * SECOND) {
             run.reached(ServiceSituation.FUNCTION_SURVIVED_FAILOVER);

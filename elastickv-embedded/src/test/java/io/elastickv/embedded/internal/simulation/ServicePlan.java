@@ -10,7 +10,10 @@ import java.util.SplittableRandom;
 /** The choices that a seed makes for the services, in addition to its {@link Scenario}. */
 final class ServicePlan {
 
-    /** The workloads. A seed runs only some of them, so that each gets more contention for the same cost. */
+    /**
+     * The workloads. Each seed runs only some workloads, so that each of those gets more calls, and thus more
+     * contention, in the same running time.
+     */
     enum Kind {
         LISTS,
         BANK,
@@ -33,12 +36,16 @@ final class ServicePlan {
     final int burstCalls;
 
     /**
-     * Whether the bodies that the library runs on its own threads may block. Otherwise those bodies use only the keys
-     * that they have declared, and run without a thread, which is faster.
+     * Whether transaction bodies that the library runs on its own threads may block. If false, each such body uses only
+     * the keys that were declared for it. The body then never blocks, so the simulation can run it without a thread,
+     * which is faster.
      */
     final boolean blockingBodies;
 
-    /** Whether bodies often wait for a thread, so that much can happen between the reads of a call and its commit. */
+    /**
+     * Whether transaction bodies often have to wait for a free thread. The wait lets many other events happen between a
+     * call's reads and its commit.
+     */
     final boolean slowBodies;
 
     /** The time at which the cluster activates cluster version 3, or 0 if that version is active from the start. */
@@ -60,8 +67,8 @@ final class ServicePlan {
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
         if (upgradeNanos > 0) {
-            // The locks of cluster version 2 exclude each other only if the clocks differ by less than a tenth of the
-            // lease.
+            // In cluster version 2, a lock guarantees mutual exclusion only if the nodes' clocks differ by less than a
+            // tenth of the lease.
             maxClockOffsetMillis = lease.toMillis() / 25;
         } else {
             // The watched keys must have expired when the run ends.

@@ -79,7 +79,7 @@ final class ServiceRun {
     void processStarted(ClientLayer client) {
         long knownNanos = 0;
         if (plan.upgradeNanos > 0) {
-            // A restarted node may need a moment to learn of an activation that it knew before.
+            // After a restart, a node may need a moment to learn again that the new cluster version is active.
             knownNanos = Math.max(plan.upgradeNanos, simulation.time.now()) + random.nextLong(SECOND + SECOND / 2);
         }
         client.start(knownNanos);
@@ -127,7 +127,10 @@ final class ServiceRun {
         }
     }
 
-    /** Lets the services of a process release what they hold, as a closing node does, and then runs {@code stop}. */
+    /**
+     * Makes the services of a process release their locks and other resources, as happens when a node closes. Then runs
+     * {@code stop}.
+     */
     void closeServices(ClientLayer client, Runnable stop) {
         client.closing = true;
         call(client, "orderly close")
@@ -138,7 +141,9 @@ final class ServiceRun {
 
     // ---- the end of the run
 
-    /** Returns a call of a living process that has not ended, or null if there is none. */
+    /**
+     * Describes a call that has not ended although its process is still alive. Returns null if there is no such call.
+     */
     @Nullable
     String unfinishedCall() {
         inProgress.removeIf(call -> !call.client.isAlive());

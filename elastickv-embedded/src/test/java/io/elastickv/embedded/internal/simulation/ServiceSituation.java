@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.simulation;
 
-/** The situations that the seeds must reach, because the checks of the services prove little without them. */
+/**
+ * The situations that the simulation must reach with at least one seed. If these situations never occurred, passing the
+ * checks of the services would prove little.
+ */
 enum ServiceSituation {
     /** The body of a transaction or a function ran more than once for one call. */
     BODY_RAN_AGAIN,
@@ -21,7 +24,7 @@ enum ServiceSituation {
     CONCURRENT_RANGE_INSERTS,
     /** A lock was granted to a request that had started while another grant was held. */
     LOCK_HANDED_OVER,
-    /** A lock was granted after its holder had died or lost its lease. */
+    /** A lock was granted to a new holder after the previous holder had died or lost the lease. */
     LOCK_TAKEN_FROM_LOST_HOLDER,
     /** The store rejected a write because of its fence. */
     FENCED_WRITE_REJECTED,

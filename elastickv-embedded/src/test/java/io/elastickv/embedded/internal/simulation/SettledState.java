@@ -90,7 +90,8 @@ final class SettledState {
             Map<Integer, String> wanted = expected.getOrDefault(node.name, Map.of());
             Map<Integer, String> open = new TreeMap<>();
             process.replicas.forEach((group, replica) -> open.put(group, replica.member));
-            // A node that has left the cluster may keep its replicas, because they are never used again.
+            // A node that has left the cluster may keep its replicas on disk, because those replicas are never used
+            // again.
             boolean isMember = state.nodes().containsKey(node.name);
             if (isMember && (!host.stack.held().equals(wanted) || !open.equals(wanted))) {
                 return node.name + " holds " + host.stack.held() + ", has open " + open + ", should have " + wanted;

@@ -134,7 +134,10 @@ final class SimProcess {
 
     // ---- replicas
 
-    /** Recovers a replica from the disk and starts it. {@code initial} is the configuration at the start of its log. */
+    /**
+     * Recovers a replica from the disk and starts the replica. {@code initial} is the Raft configuration that applies
+     * at the start of the replica's log.
+     */
     void recover(int group, String member, Configuration initial) throws IOException {
         CheckpointDirectory directory;
         try {
@@ -149,7 +152,10 @@ final class SimProcess {
         loop.loop().execute(() -> serves(group, replica.endpoint));
     }
 
-    /** Tells the router that a local replica serves requests, or with null that the replica has stopped serving. */
+    /**
+     * Tells the router whether a local replica serves requests. A null {@code endpoint} means that the replica has
+     * stopped serving.
+     */
     void serves(int group, @Nullable ShardEndpoint endpoint) {
         if (client != null && endpoint != null) {
             client.routing.router.localAdded(group, endpoint);
@@ -232,7 +238,10 @@ final class SimProcess {
         simulation.installed += figures.counts().installed();
     }
 
-    /** Returns whether the process has ended and its in-flight messages were lost with its connections. */
+    /**
+     * Returns whether the process has ended in a way that also discards the messages that were in flight on its
+     * connections.
+     */
     boolean lostInFlightMessages() {
         return ended && connectionsBreak;
     }
@@ -305,7 +314,10 @@ final class SimProcess {
 
     // ---- work
 
-    /** Runs the task immediately, or when the process resumes if it is paused. An ended process drops the task. */
+    /**
+     * Runs the task immediately if the process is running. If the process is paused, the task runs when the process
+     * resumes. If the process has ended, the task is dropped.
+     */
     private void now(Runnable task) {
         if (ended) {
             return;
@@ -336,8 +348,8 @@ final class SimProcess {
     }
 
     /**
-     * Runs a blocking task after all earlier control tasks. These tasks create and remove replicas, so a disk fault
-     * during such a task counts as a failure of the node.
+     * Queues a control task, which may block and runs after all earlier control tasks. Control tasks create and remove
+     * replicas. A disk fault during a control task therefore counts as a failure of the whole node.
      */
     void control(Runnable task) {
         long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;

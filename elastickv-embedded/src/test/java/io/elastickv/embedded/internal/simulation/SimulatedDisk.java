@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * The disk of one node. A power cut may lose any unsynced sector, file length or file name. An operation can fail, or
  * be left half done by a crash.
  *
- * <p>{@code FaultyFiles} is simpler, but this class is fast enough for millions of operations, because it copies only
- * the sectors that are about to be overwritten. This class is not thread-safe.
+ * <p>This class exists next to the simpler {@code FaultyFiles} because the simulation needs millions of file
+ * operations. To be fast enough, this class copies only the sectors that are about to be overwritten. This class is not
+ * thread-safe.
  */
 final class SimulatedDisk implements NodeFiles {
 
@@ -31,7 +32,10 @@ final class SimulatedDisk implements NodeFiles {
         SOME
     }
 
-    /** A misbehavior of the disk, or of the layers between the log and the disk, that a mutation can enable. */
+    /**
+     * A kind of faulty behavior that a planted bug can enable. The fault lies in the disk, or in a layer between the
+     * log and the disk.
+     */
     enum Misbehavior {
         NONE,
         /** Syncs have no effect. */
@@ -191,8 +195,8 @@ final class SimulatedDisk implements NodeFiles {
     }
 
     /**
-     * Durably flips one bit of a random file. The bit is never in the file's last write, because recovery cannot
-     * distinguish that damage from a torn write.
+     * Permanently flips one bit of a random file. The bit is never in the part of the file that was written last.
+     * Recovery could not distinguish damage in that part from a write that a crash left incomplete.
      *
      * @param below the directory that contains the file
      * @return the location of the bit, or null if there is no suitable file
@@ -441,8 +445,8 @@ final class SimulatedDisk implements NodeFiles {
             try {
                 swallowed = change();
             } catch (IOException e) {
-                // After a failed sync, the kernel marks the unwritten pages as clean, so a later sync succeeds (Rebello
-                // et al., ATC 2020).
+                // After a failed sync, the kernel marks the unwritten pages as clean. A later sync therefore succeeds
+                // without writing those pages (Rebello et al., ATC 2020).
                 file.forgetDirty(random);
                 throw e;
             }

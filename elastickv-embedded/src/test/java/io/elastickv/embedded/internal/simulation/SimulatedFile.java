@@ -33,8 +33,8 @@ final class SimulatedFile {
     private final ArrayDeque<byte[]> free = new ArrayDeque<>();
 
     /**
-     * The sectors that the kernel considers clean although they never reached the disk. A power cut reverts them,
-     * unless they are written and synced again.
+     * The sectors that never reached the disk, although the kernel considers them clean. A power cut restores the old
+     * contents of such a sector. Only writing and syncing the sector again makes the new contents durable.
      */
     private final List<PreImage> forgotten = new ArrayList<>();
 

@@ -30,7 +30,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one seed. It creates the cluster and its clients, injects the faults, waits for recovery, and runs the checks.
+ * Runs the simulation for one seed. A run creates the cluster and the clients, injects the faults, waits for recovery,
+ * and checks the results.
  */
 final class Simulation {
 
@@ -178,7 +179,10 @@ final class Simulation {
         note(past.id());
     }
 
-    /** Returns the node's ownership claim for the slot, or null if the shards are fixed or the process is down. */
+    /**
+     * Returns which shard owns the slot according to the given node. Returns null if the node's process is down, and in
+     * scenarios without splits and merges.
+     */
     @Nullable
     Claim claim(int node, int slot) {
         SimProcess process = nodes.get(node).process();
@@ -231,7 +235,10 @@ final class Simulation {
         digest = Oracle.mix(digest, what ^ time.now());
     }
 
-    /** Returns whether the clients are in one of their common bursts, which cause pipelined replication. */
+    /**
+     * Returns whether all clients are currently sending a burst of requests. The bursts make the leaders replicate
+     * several batches of entries at once.
+     */
     boolean isBusy() {
         return (Oracle.mix(scenario.seed, time.now() / BUSY_NANOS) & 15) == 0;
     }

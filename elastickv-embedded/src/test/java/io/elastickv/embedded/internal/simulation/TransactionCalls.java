@@ -33,7 +33,8 @@ final class TransactionCalls {
     TransactionCalls(ServiceRun run, SplittableRandom random) {
         this.run = run;
         this.random = random;
-        // A seed uses only some of the forms, so that calls of the same form meet often and share commits.
+        // Each seed uses only some forms of the transaction API. Calls of the same form then overlap often, and can be
+        // committed together.
         for (int i = 1 + random.nextInt(5); i >= 0; i--) {
             forms.add(Form.values()[random.nextInt(Form.values().length)]);
         }

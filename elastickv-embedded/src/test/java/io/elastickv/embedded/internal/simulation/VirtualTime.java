@@ -5,8 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The virtual clock and its queue of future events. Events with the same time run in the order in which they were
- * scheduled.
+ * The virtual clock and the queue of future events. Events that are due at the same time run in scheduling order.
  */
 final class VirtualTime {
 

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the events of all subscribers against the writes and against each other. Every write stores a unique value.
- * Outside the span from a RESET to the next SYNCED, a subscriber must receive each change of a key once and in order.
+ * Checks the events of all watch subscribers against the writes and against each other. Every write stores a unique
+ * value. A subscriber must receive each change of a key exactly once and in order. The only exception is the period
+ * from a RESET event to the next SYNCED event.
  */
 final class WatchHistory {
 
@@ -62,7 +63,10 @@ final class WatchHistory {
             return completeSince != Long.MAX_VALUE;
         }
 
-        /** Describes the problem if the previous value of an event is not the value of the key's preceding event. */
+        /**
+         * Checks that the previous value that an event reports equals the value of the key's preceding event. Returns a
+         * description of the mismatch, if there is one.
+         */
         @Nullable
         String checkPrevious(Change<Bytes, Bytes> change, @Nullable Bytes previous) {
             Change<Bytes, Bytes> before = latest.get(change.key());

@@ -22,8 +22,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a few keys with plain operations and transactions, while subscribers watch one key or all keys. Subscribers
- * close their subscription or die with their process, and then resume from their last cursor on any node.
+ * Writes a few keys with plain operations and transactions, while subscribers watch one key or all keys. A subscriber
+ * sometimes closes its subscription or dies with its process. The subscriber then resumes from its last cursor,
+ * possibly on another node.
  */
 final class WatchWorkload extends Workload {
 
@@ -172,7 +173,10 @@ final class WatchWorkload extends Workload {
         }
     }
 
-    /** Shrinks the history of a shard, as a node that is short of memory does, so that subscribers fall behind it. */
+    /**
+     * Shrinks a shard's watch history, as a node does when it is short of memory. Some subscribers then need changes
+     * that the history no longer contains.
+     */
     private void limitHistory(ClientLayer client, int slot) {
         Command limit = new LimitHistory(
                 slot,

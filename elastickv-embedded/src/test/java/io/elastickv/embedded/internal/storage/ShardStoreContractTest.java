@@ -31,8 +31,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The contract of {@link ShardStore}. Seeded random operations run against each engine and against a sorted map, and
- * every read must agree with the map. Snapshots are read slowly while the stores are changed, split and merged.
+ * Tests the contract of {@link ShardStore}. The same seeded random operations run against each storage engine and
+ * against a sorted map, and every read must agree with the map. The test also reads snapshots slowly while the stores
+ * are changed, split and merged.
  */
 class ShardStoreContractTest {
 
@@ -49,7 +50,7 @@ class ShardStoreContractTest {
 
     private static final List<String> PREFIXES = List.of("", "ekv:map:a:", "ekv:map:ab:");
 
-    /** An open snapshot, the entries that it must yield, and the entries that it has yielded so far. */
+    /** An open snapshot under test, with the entries that are expected and the entries that have been read so far. */
     private record Reading(
             StoreCapture capture,
             Deque<CheckpointSource.Part> parts,

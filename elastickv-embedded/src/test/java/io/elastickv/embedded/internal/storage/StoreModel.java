@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 /** A store together with a sorted map that holds the same entries. Each method compares one read with the map. */
 final class StoreModel {
 
-    /** A key with its slot. The text has one character for each byte, so it sorts like the bytes. */
+    /**
+     * A key together with the key's slot. The key is stored as a string with one character for each byte, so the
+     * strings sort in the same order as the bytes.
+     */
     record SlotKey(int slot, String text) implements Comparable<SlotKey> {
 
         static SlotKey of(byte[] bytes) {

@@ -220,7 +220,10 @@ class ClusterChannelTest {
         assertThat(nodes.get(0).channel.outboxBytes("n2")).isLessThan(1000);
     }
 
-    /** Otherwise, if two protocols used the same method number, one would receive the other's requests. */
+    /**
+     * Each RPC method number may have only one handler. If two protocols could register the same number, one protocol
+     * would receive the other protocol's requests.
+     */
     @Test
     void aMethodHasOneHandler() throws Exception {
         startCluster(1);
@@ -283,8 +286,8 @@ class ClusterChannelTest {
     }
 
     /**
-     * When a container restarts, its host name may first be unknown, then resolve to an outdated address, and only then
-     * resolve to the right address.
+     * When a container restarts, its host name can go through three stages. The name is first unknown, then resolves to
+     * an outdated address, and finally resolves to the right address.
      */
     @Test
     void aPeerIsFoundWhereverItsNameLeads() throws Exception {
@@ -343,7 +346,11 @@ class ClusterChannelTest {
         await().untilAsserted(() -> assertThat(one.channel.view()).isEqualTo(Set.of("n1")));
     }
 
-    /** A node that has lost its data directory, or never had one, derives its incarnation from its clock alone. */
+    /**
+     * Each start of a node has a number (the incarnation) that should exceed the previous one. A node without a data
+     * directory, or with a lost directory, takes that number from the clock alone. Setting the clock back then lowers
+     * the number.
+     */
     @Test
     void aPeerWhoseClockWasSetBackIsHeardAgain() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);
@@ -445,7 +452,8 @@ class ClusterChannelTest {
         await().atMost(Duration.ofSeconds(30))
                 .until(() -> first.channel.view().size() == 2
                         && second.channel.view().size() == 2);
-        // A node creates a view of its own if its search for the coordinator times out.
+        // If a node's search for the JGroups coordinator times out, the node creates a JGroups view that contains only
+        // itself.
         var patient = new ChannelConfig.Timeouts(200, 5_000, 5_000, 100, 8_000, 200, 300, 1_000, 1_000, 4_000);
         TestNode third = start(
                 TestNode.config("n3", addresses.get(2), addresses.subList(1, 2)).timeouts(patient));

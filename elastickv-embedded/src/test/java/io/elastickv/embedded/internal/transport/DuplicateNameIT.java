@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests two processes with the same node name. The process that had the name first keeps it while that process is
- * alive.
+ * Tests two processes with the same node name. The process that used the name first must keep the name for as long as
+ * that process is alive.
  */
 @Timeout(60)
 final class DuplicateNameIT {
@@ -62,7 +62,8 @@ final class DuplicateNameIT {
 
         TestNode duplicate = start(TestNode.config("n2", addresses.get(2), seeds), "duplicate");
 
-        // The duplicate's requests are answered, so that it can be informed of the conflict.
+        // The requests of the second process with the same name are still answered, so that this process can learn
+        // about the name conflict.
         for (int i = 0; i < 50; i++) {
             assertThat(ask(duplicate, addresses.get(0))).isEqualTo("first");
             assertThat(ask(duplicate, addresses.get(1))).isEqualTo("second");

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ForeignPropertiesIT {
 
     /**
-     * Another loopback address. The test listens there, so a node that obeyed the properties would only reach the test.
+     * A second loopback address, on which the test itself listens. If a node wrongly obeyed the other library's JGroups
+     * properties, the node would connect to the test and to nothing else.
      */
     private static final String FOREIGN_HOST = "127.0.0.9";
 

@@ -91,7 +91,7 @@ class PeerProcessTest {
         quickly().until(waiting::isCompletedExceptionally);
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
 
-        // The connection to a silent peer is replaced after three timeouts. One of those has passed already.
+        // The connection to a silent peer is replaced after three timeout periods. The first period has already passed.
         await().during(timeout.multipliedBy(2))
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> node.call("c", ECHO, new byte[] {1}).length == 1);

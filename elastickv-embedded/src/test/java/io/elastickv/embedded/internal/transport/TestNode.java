@@ -63,7 +63,10 @@ final class TestNode implements ChannelListener, AutoCloseable {
         return node;
     }
 
-    /** Returns settings with which a thread that stalls for a few seconds does not make its node unreachable. */
+    /**
+     * Returns channel settings with generous timeouts. A node stays reachable even if one of its threads stalls for a
+     * few seconds.
+     */
     static ChannelConfig.Builder config(String name, PeerAddress address, List<PeerAddress> seeds) {
         return ChannelConfig.builder("test", name, address, INCARNATIONS.incrementAndGet())
                 .seeds(seeds)

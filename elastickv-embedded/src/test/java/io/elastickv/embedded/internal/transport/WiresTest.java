@@ -42,7 +42,10 @@ final class WiresTest {
                 (proxy, method, arguments) -> answers.to(method.getName())));
     }
 
-    /** The failure detector requests the fast connection. It must continue with the other peers and retry later. */
+    /**
+     * The failure detector's thread opens the fast connection to a peer. If opening fails, the failure detector must
+     * continue with the other peers and retry later.
+     */
     @Test
     void failingToStartAThreadOnlyDelaysTheFastConnection() throws Exception {
         Wires wires = new Wires(context, new LinkTable(context));

@@ -20,8 +20,8 @@ class CallbackExecutorTest {
     }
 
     /**
-     * The executor resembles that of a user interface: its only thread issues the requests and must run their
-     * callbacks.
+     * The executor resembles the event thread of a user interface. That single thread issues the requests, and the
+     * callbacks must run on the same thread.
      */
     @Test
     void anAcceptedTaskRunsOnlyOnTheApplicationsExecutor() {

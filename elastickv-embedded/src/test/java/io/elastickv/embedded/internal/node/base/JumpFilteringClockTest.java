@@ -58,7 +58,10 @@ class JumpFilteringClockTest {
         assertThat(clock.getAsLong()).isEqualTo(now() - HOUR + 59_000);
     }
 
-    /** Slow drift is always accepted, however much it adds up to. An ordinary clock can gain an hour in a year. */
+    /**
+     * The clock filter must always accept slow drift, even if the drift adds up to a large difference. An ordinary
+     * clock can gain an hour in a year.
+     */
     @Test
     void aClockMayDrift() {
         for (int i = 0; i < 10_000; i++) {

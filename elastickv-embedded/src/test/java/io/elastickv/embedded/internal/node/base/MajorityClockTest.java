@@ -53,7 +53,10 @@ class MajorityClockTest {
         assertThat(clock.getAsLong()).isEqualTo(NOW);
     }
 
-    /** With two clocks, neither is known to be right. Using the earlier time avoids expiring keys too soon. */
+    /**
+     * If only two clocks exist and they disagree, neither is known to be right. The earlier time is used, so that keys
+     * do not expire too soon.
+     */
     @Test
     void ofTwoClocksTheEarlierOneCounts() {
         clock.recordTime("n2", NOW + HOUR);

@@ -53,7 +53,10 @@ class PeersTest {
                 .containsExactly("n2");
     }
 
-    /** An application may use a new client name on every start, so remembered names would accumulate. */
+    /**
+     * A node must forget the names of clients that have gone. An application may use a new client name on every start,
+     * so remembered names would accumulate.
+     */
     @Test
     void nothingIsKeptOfClientsThatHaveGone() {
         peers.reachable("early", true);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the order and the throttling of checkpoints. The checkpointer under test uses the groups of a real node, whose
- * own checkpointer has nothing to do.
+ * Tests the order and the throttling of checkpoints. The test creates a separate checkpointer for the Raft groups of a
+ * real node. The node's built-in checkpointer has nothing to do.
  */
 class CheckpointerTest {
 
@@ -67,7 +67,10 @@ class CheckpointerTest {
         return Objects.requireNonNull(node.hosts().get(shard)).group();
     }
 
-    /** Returns the current length of a pause as a multiple of the preceding work. */
+    /**
+     * Returns how long the checkpointer currently pauses after a piece of work, as a multiple of the duration of that
+     * work.
+     */
     private long pauses() {
         slept = 0;
         Runnable step = pace.begin();
@@ -135,7 +138,8 @@ class CheckpointerTest {
                 .filter(candidate -> cluster.shardOf(candidate) == 0)
                 .findFirst()
                 .orElseThrow();
-        // The deleted value is large enough for this policy, but too small for the node's own checkpointer.
+        // The deleted value is large enough that the policy under test reclaims its space. The value is too small to
+        // trigger the node's built-in checkpointer.
         CheckpointPolicy policy = new CheckpointPolicy(1 << 20, 1.0, CheckpointPolicy.DEFAULT_LOG_LIMIT_BYTES, 2);
         SpaceReclaimer reclaimer = new SpaceReclaimer(
                 Objects.requireNonNull(nodes(cluster).get(0).storage()).log(), policy, 0);
@@ -143,7 +147,8 @@ class CheckpointerTest {
         reclaimer.update(Map.of(0, group), 0);
         cluster.store(0).delete(key);
 
-        // This checkpoint is small, and becomes the fallback when the log before it is discarded.
+        // This checkpoint is small. Once the log before it has been discarded, the checkpoint serves as the fallback
+        // for recovery.
         checkpointer.request(0);
         checkpointer.poll();
         started().run();

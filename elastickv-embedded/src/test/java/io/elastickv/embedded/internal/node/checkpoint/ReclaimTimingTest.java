@@ -16,7 +16,10 @@ class ReclaimTimingTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long HOUR_SECONDS = 3_600;
 
-    /** Returns the seconds of one hour at which a replica whose size follows {@code sizeAt} is reclaimed. */
+    /**
+     * Simulates one hour of a replica whose size at each second is given by {@code sizeAt}. Returns the seconds at
+     * which the replica's disk space is reclaimed.
+     */
     private static List<Long> reclaims(LongUnaryOperator sizeAt) {
         ShrinkDetector detector = new ShrinkDetector(MB / 2);
         List<Long> seconds = new ArrayList<>();
@@ -28,7 +31,7 @@ class ReclaimTimingTest {
         return seconds;
     }
 
-    /** Returns the seconds of one hour at which the log of a node without live data is shrunk. */
+    /** Simulates one hour of a node without live data, and returns the seconds at which the node shrinks its log. */
     private static List<Long> logShrinks(long initialBytes, LongUnaryOperator writtenAt) {
         IdleLogDetector detector = new IdleLogDetector(0);
         List<Long> seconds = new ArrayList<>();

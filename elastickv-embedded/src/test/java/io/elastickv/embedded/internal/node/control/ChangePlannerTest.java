@@ -201,8 +201,8 @@ class ChangePlannerTest {
     }
 
     /**
-     * After any sequence of events, once no more directories are lost, the repair must finish with the original number
-     * of voters.
+     * Checks that the repair of a Raft group finishes after any sequence of events, once no more data directories are
+     * lost. The repaired group must have its original number of voters.
      */
     @Test
     void repairComesToAnEndFromWhereverItIs() {

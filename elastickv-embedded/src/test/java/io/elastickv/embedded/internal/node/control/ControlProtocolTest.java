@@ -23,8 +23,9 @@ class ControlProtocolTest {
     }
 
     /**
-     * The leader still remembers the entries that the lost replica acknowledged. An operator who trusted the resulting
-     * lag would stop the next node too early.
+     * A replica that has lost its directory must be reported as having no entries, although the leader remembers the
+     * entries that the replica acknowledged earlier. Otherwise, the replica would seem up to date, and an operator
+     * would stop the next node too early.
      */
     @Test
     void aReplicaWhoseDirectoryIsLostHasNothing() {

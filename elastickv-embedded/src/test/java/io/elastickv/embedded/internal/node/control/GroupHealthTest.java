@@ -43,7 +43,10 @@ class GroupHealthTest {
         assertThat(health.needed("n3")).as("it is not missed more than now").isNull();
     }
 
-    /** A leader continues without the missing replica, and a new leader does not even know that replica's progress. */
+    /**
+     * A replica that is gone must not be reported as catching up. The leader continues without that replica, and a new
+     * leader does not even know the replica's progress.
+     */
     @Test
     void whoIsGoneIsNotSaidToCatchUp() {
         for (long match : new long[] {8, 0}) {
@@ -54,7 +57,10 @@ class GroupHealthTest {
         }
     }
 
-    /** Otherwise, the failure of one node would also take the remaining nodes out of the load balancer. */
+    /**
+     * A node's readiness must not depend on the other nodes. If it did, the failure of one node would also take the
+     * remaining nodes out of the load balancer.
+     */
     @Test
     void aNodeIsReadyWhateverBecomesOfTheOthers() {
         GroupHealth health = of(3, leader(10), follower("n2", true, 10, 10, 5), follower("n3", true, 0, 10, 9_000));
@@ -82,7 +88,10 @@ class GroupHealthTest {
         assertThat(health.missing("n3")).isNotNull();
     }
 
-    /** The lost replica counts towards the size of the majority until it is removed, and so does the new replica. */
+    /**
+     * While a lost replica is being replaced, both the lost replica and the new replica count when the size of a
+     * majority is computed. The lost replica stops counting only when it is removed from the group.
+     */
     @Test
     void aReplicaThatIsMadeAnewDoesNotCountBeforeTheLostOneHasGone() {
         ReplicaInfo lost = follower("n3", true, 0, 10, 9_000);

@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ShardWarmUpTest {
 
-    /** In a real node, a failed warm-up would be visible only as a longer wait during the first split. */
+    /**
+     * Checks that the warm-up of the split code succeeds. In a real node, a failed warm-up would go unnoticed, except
+     * that the first split would take longer.
+     */
     @ParameterizedTest
     @EnumSource
     void theWarmUpReadsEveryKeyThatItHasWritten(StorageEngine storage, @TempDir Path directory) {

@@ -312,7 +312,8 @@ class NodeDirectoryTest {
     @Test
     void aDirectoryThatCannotBeWrittenIsRefusedAndLeftUnlocked() throws IOException {
         open().close();
-        // Blocks the write with a directory of the same name, because permissions would not stop root.
+        // Make the write fail by creating a directory with the file's name. File permissions would not work, because
+        // the test may run as root.
         Path obstacle = Files.createDirectory(directory().resolve("node.tmp"));
         assertRefused("dataDirectory = " + directory(), "can write to");
         Files.delete(obstacle);

@@ -32,7 +32,10 @@ class CatalogMirrorTest {
         assertThat(told).containsExactly("0 to 1");
     }
 
-    /** A caller that sees its split as finished must find the new shard in the routes, which a listener updates. */
+    /**
+     * A catalog change counts as finished only after all listeners have been notified. One listener updates the routing
+     * table, and a caller whose split has finished must find the new shard in that table.
+     */
     @Test
     void aRevisionIsFollowedOnceAllListenersHaveHeardOfIt() {
         mirror.onChange(

@@ -29,12 +29,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Simulates repeated restarts of all nodes of a cluster, in any order and on a slow network. Some nodes restart after a
- * crash, and some have lost their directories. Nodes that have their directories are slow to read them.
+ * crash, and some nodes have lost their data directories. A node that still has its directory is slow to read the
+ * directory.
  *
- * <p>As long as one directory survives, no node may belong to any cluster other than that directory's cluster. In the
- * end, all nodes must be in that cluster, or in a new cluster if the last directory was lost. Some simulated clusters
- * have grown. In those clusters, all founding nodes (one or several) may lose their directories while a node that
- * joined later is running.
+ * <p>As long as any data directory of the cluster survives, no node may belong to a different cluster. In the end, all
+ * nodes must be in the original cluster. Only if the last directory was lost must all nodes end up in one new cluster.
+ *
+ * <p>In some simulated clusters, nodes have joined after the cluster was founded. There, all founding nodes (one or
+ * several) may lose their directories while a node that joined later is running.
  *
  * <p>Time is virtual, and the seed determines the whole run.
  */
@@ -175,8 +177,8 @@ class FormationSimulationTest {
                 int node = i;
                 later(i == witness ? 0 : 1 + random.nextInt(random.nextBoolean() ? 50 : 5_000), () -> start(node));
                 if (cluster != null && i != witness && random.nextInt(4) == 0) {
-                    // Restarts the node again without warning. The very first start is exempt, because cluster
-                    // formation waits for a member that disappears.
+                    // Restart the node once more, without warning. This is not done during the very first start,
+                    // because a cluster that is forming would keep waiting for the member that disappeared.
                     later(random.nextInt(8_000), () -> {
                         if (running[node] != null) {
                             stop(node);
@@ -212,7 +214,8 @@ class FormationSimulationTest {
         }
 
         /**
-         * Deletes the last directory. By then, the other nodes know that a cluster existed, but have none of its data.
+         * Deletes the last remaining data directory. At that time, the other nodes know that a cluster existed, but
+         * have none of the cluster's data.
          */
         private void loseTheLast(int node) {
             boolean isLast = IntStream.range(0, directories.length)
@@ -277,8 +280,8 @@ class FormationSimulationTest {
     }
 
     /**
-     * One run of a node. Simulates the steps of {@code EmbeddedNode} until the node participates in a cluster, without
-     * replicas.
+     * One run of a simulated node, from start to stop. The class imitates the startup steps of {@code EmbeddedNode} up
+     * to the point where the node is part of a cluster. The simulated node has no replicas.
      */
     private static final class RunningNode implements Greeting.Members {
 

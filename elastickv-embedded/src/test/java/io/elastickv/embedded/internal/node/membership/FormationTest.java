@@ -155,8 +155,8 @@ class FormationTest {
     }
 
     /**
-     * The node that remembers the cluster joined later and is therefore not a seed, but it contacts the members that it
-     * knows.
+     * The only node that remembers the cluster is not a seed node, because it joined after the cluster was founded. The
+     * other nodes still learn about the cluster, because that node contacts all members that it knows.
      */
     @Test
     void nobodyFormsAClusterWhileSomebodyElseRemembersIt() {
@@ -251,7 +251,10 @@ class FormationTest {
         return new Hello("n" + i, "id" + i, false, address(i), shards, replicationFactor, seeds, null);
     }
 
-    /** Returns the reason why formation is waiting after {@code wrong} has replied instead of the third node. */
+    /**
+     * Lets the reply {@code wrong} arrive in place of the third node's reply. Returns the reason that the node gives
+     * for not forming the cluster yet.
+     */
     private static String problem(Hello wrong) {
         Forming node = new Forming(hello(1));
         node.answer(hello(2));

@@ -39,7 +39,10 @@ class OtherClustersTest {
                 .isFalse();
     }
 
-    /** Otherwise, a node that has returned could keep switching between two clusters. */
+    /**
+     * A node that has returned to its original cluster must stay there. Without this rule, the node could keep
+     * switching between two clusters.
+     */
     @Test
     void whoHasComeBackToItsClusterStaysThere() {
         ClusterLayout own = layout(new Member("n1", "h", 7801, "lost"), new Member("n2", "h", 7802, "id2"))

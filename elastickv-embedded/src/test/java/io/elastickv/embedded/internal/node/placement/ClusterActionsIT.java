@@ -28,7 +28,10 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Tests the placement driver's requests to groups when its information about those groups is stale or missing. */
+/**
+ * Tests the requests that the placement driver (the component that splits, merges and moves shards) sends to Raft
+ * groups. In these tests, the driver's information about the groups is stale or missing.
+ */
 final class ClusterActionsIT {
 
     private static final int SHARD = 1;
@@ -77,7 +80,7 @@ final class ClusterActionsIT {
                     new ClusterActions(shard -> ledBy(follower), leader.control(), shard -> List.of(), Waiting.REAL);
             assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
 
-            // A confirmation that takes more than a second is also reported as NO_LEADER.
+            // If the leader needs more than a second to confirm its leadership, the result is also NO_LEADER.
             Awaitility.await()
                     .atMost(SplitCluster.PATIENCE)
                     .untilAsserted(() -> assertThat(askedOf(leader)
@@ -87,7 +90,10 @@ final class ClusterActionsIT {
         }
     }
 
-    /** For example, a shard that was merged away has no route, but must still delete the data that it handed over. */
+    /**
+     * A Raft group that is missing from the routing table must still be reachable. For example, a shard that was merged
+     * into another shard has no route, but must still be told to delete its old data.
+     */
     @Test
     void aGroupWithoutARouteIsFoundThroughItsReplicas() {
         try (LocalCluster cluster = start(3)) {
@@ -107,7 +113,10 @@ final class ClusterActionsIT {
         }
     }
 
-    /** No shard serves the slots during the transfer, so the transfer must not wait for another request. */
+    /**
+     * While a merge transfers slots, no shard serves those slots. The receiving shard must therefore take the slots at
+     * once, without waiting for a further request.
+     */
     @Test
     void whatIsGivenIsTakenInAtOnce() {
         try (LocalCluster cluster = start(1)) {
@@ -124,7 +133,10 @@ final class ClusterActionsIT {
         }
     }
 
-    /** Without fencing, an aborted step could run later and hand over slots that no shard absorbs. */
+    /**
+     * A delayed request of an aborted merge must be refused (fenced off). Otherwise, the request could make a shard
+     * give away slots that no other shard takes over.
+     */
     @Test
     void whatIsFencedOffHappensNoMore() {
         try (LocalCluster cluster = start(1)) {
@@ -165,7 +177,7 @@ final class ClusterActionsIT {
         }
     }
 
-    /** The replica was created for a leader that failed before the replica was added to the group. */
+    /** A leader asked a node to create a replica, but failed before adding the replica to the Raft group. */
     @Test
     void aReplicaThatNeverBecameAMemberIsDeleted() {
         try (LocalCluster cluster = start(4)) {

@@ -30,14 +30,16 @@ class EvictorTest {
                 look.run();
             },
             () -> {
-                // The clock is read once per shard, so this simulates the duration of the shard's scan.
+                // The evictor reads the clock once per shard, so advancing the clock on each read simulates the time
+                // for scanning a shard.
                 now += shardNanos;
                 return 0;
             },
             () -> now);
 
     /**
-     * Waits for the catalog's leader too, which may be elected after the shards are ready. Only led groups are scanned.
+     * Waits until every Raft group has a leader, because the evictor scans only the groups that its node leads. The
+     * catalog group is included, and may elect its leader after the shards are ready.
      */
     @BeforeEach
     void awaitLeaders() {

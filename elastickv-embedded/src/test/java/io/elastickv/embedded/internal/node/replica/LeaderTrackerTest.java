@@ -65,7 +65,10 @@ class LeaderTrackerTest {
         loop.close();
     }
 
-    /** The replica may have missed elections before it was removed, and nothing would ever correct its last report. */
+    /**
+     * When a node's replica is removed, the node must forget the leader that this replica reported. The replica may
+     * have missed elections, and nothing would ever correct the outdated report.
+     */
     @Test
     void aLeaderThatOnlyTheReplicaKnewOfIsForgottenWithIt() {
         peers.recordStatus("n2", status(new NodeStatus.Shard(3, false, null)));

@@ -144,8 +144,8 @@ final class LocalReplicasTest {
     }
 
     /**
-     * Recovers a node that has a child replica with its own log, and a parent replica that has not applied the split
-     * yet.
+     * Recovers a node in the middle of a split. The new (child) shard's replica already has its own log, but the parent
+     * shard's replica has not applied the split yet.
      */
     private void hold() {
         HeldReplicas held = HeldReplicas.initial(layout, SELF, directory.nodeId())
@@ -185,7 +185,10 @@ final class LocalReplicasTest {
                 .orElseThrow();
     }
 
-    /** Two replicas would write to the same log, and neither would know the other's votes and acknowledgements. */
+    /**
+     * A node must never run two replicas of the same shard. Both would write to the same log, and neither would know
+     * the other replica's votes and acknowledgements.
+     */
     @Test
     void thereIsOneReplicaOfAShardThatIsSplitOffWhileTheNodeOpensTheOneItHas() {
         hold();
@@ -201,7 +204,8 @@ final class LocalReplicasTest {
     }
 
     /**
-     * A follower appends and applies entries in one event-loop iteration, and submits them to the log only at its end.
+     * A follower can append and apply an entry within one event-loop iteration. The entry is submitted to the disk log
+     * only at the end of the iteration, so the entry can be applied before the log has received it.
      */
     @Test
     void theLogHasASplitBeforeItIsToldThatTheSplitIsCommitted() {
@@ -235,7 +239,10 @@ final class LocalReplicasTest {
         return CommandCodec.encode(Envelope.of(split));
     }
 
-    /** Once the child has a checkpoint, the parent's log may be truncated and then cannot recreate the child. */
+    /**
+     * A child shard that is created by replaying the parent's log must be saved in the node's replica list. Once the
+     * child has a checkpoint, the parent's log may be truncated, and a replay can no longer create the child.
+     */
     @Test
     void aChildThatTheReplayCreatesIsSavedInTheReplicaList() {
         directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
@@ -249,8 +256,8 @@ final class LocalReplicasTest {
     }
 
     /**
-     * Without a retry, the child would not be recorded before the next startup, and the parent's log would keep
-     * growing.
+     * Saving a new child shard in the node's replica list must be retried after a disk error. Without a retry, the
+     * child would stay unrecorded until the next startup, and the parent shard's log could not be truncated until then.
      */
     @Test
     void savingAChildInTheReplicaListIsRetriedAfterADiskError() {
@@ -272,7 +279,10 @@ final class LocalReplicasTest {
         assertThat(splitOffs.unsafe()).extracting(SplitOffs.Handed::shard).containsExactly(CHILD);
     }
 
-    /** If the replica were removed before its start, it would still be started and would then run unregistered. */
+    /**
+     * A replica that is still being opened must be removed only after it has started. If the removal came first, the
+     * replica would start anyway and would run without being registered.
+     */
     @Test
     void aFormerMemberIsRemovedOnlyOnceItIsOpen() {
         hold();
@@ -342,8 +352,9 @@ final class LocalReplicasTest {
     }
 
     /**
-     * The child's initial state exists only in its parent's log, which would otherwise be needed until the next
-     * startup.
+     * Until a newly split shard has a checkpoint, its initial state exists only in the parent shard's log. If the new
+     * replica fails, it must get its state from other replicas. Otherwise, the parent's log would have to be kept until
+     * the next startup.
      */
     @Test
     void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {

@@ -206,8 +206,8 @@ class ShardRecoveryTest {
     }
 
     /**
-     * After a crash between a checkpoint and the truncation of the log, the entries that the checkpoint contains must
-     * not be applied again.
+     * A node can crash after writing a checkpoint but before truncating the log. Recovery must not apply the entries
+     * that the checkpoint already contains.
      */
     @Test
     void onlyEntriesAfterTheCheckpointAreReplayed() throws IOException {
@@ -320,7 +320,10 @@ class ShardRecoveryTest {
         assertThat(restored.configurationEntries()).extracting(LogEntry::index).containsExactly(21L);
     }
 
-    /** The checkpoint was written by a new replica that had not yet applied the entry that added it to the group. */
+    /**
+     * The checkpoint has no Raft configuration. A new replica wrote the checkpoint before applying the log entry that
+     * added the replica to the group.
+     */
     @Test
     void aSnapshotWithoutAConfigurationKeepsTheInitialMembers() throws IOException {
         history(20, 15);
@@ -360,7 +363,8 @@ class ShardRecoveryTest {
             log.close();
         }
         start(nextBoot);
-        // Other replicas may still have the entries. Only a leader's log shows which entries are permanently lost.
+        // Other replicas may still have the entries that this replica lacks. Only a leader's log can show which entries
+        // are permanently lost.
         assertThat(recover(true).restored().memoryLoss()).isEqualTo(new LogLoss(1, true));
         log.close();
         start(nextBoot);

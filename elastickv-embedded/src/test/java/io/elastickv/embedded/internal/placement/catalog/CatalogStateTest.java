@@ -219,7 +219,10 @@ public class CatalogStateTest {
                 .toDelta(millis));
     }
 
-    /** A node that was drained, joined again, and was later declared lost must not count as having left gracefully. */
+    /**
+     * A node is drained, joins the cluster again, and is later declared lost. The earlier drain must not make the loss
+     * count as a graceful departure.
+     */
     @Test
     void aReleaseCountsForThatTimeOnly() {
         CatalogState state = CatalogState.initial(layout(3, 4));

@@ -16,8 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the catalog store of the placement driver, and halts this process, like SIGKILL, directly before or after a
- * chosen catalog revision is written. This class is thread-safe.
+ * Crashes this process at a chosen change of the catalog, which is the stored cluster layout. The class wraps the
+ * catalog store, and halts the process like SIGKILL directly before or after the chosen revision is written. This class
+ * is thread-safe.
  */
 public final class CrashingCatalogStore implements CatalogStore {
 
@@ -29,8 +30,8 @@ public final class CrashingCatalogStore implements CatalogStore {
      *
      * @param before true to crash before the revision is written, false to crash afterwards
      * @param revision the catalog revision
-     * @param token a file that records the change being written; if the file exists, a process has already crashed at
-     *     this revision and no other process will
+     * @param token a file in which the crashing process records the change being written. The file ensures that only
+     *     one process crashes: if the file already exists, this process does not crash.
      */
     private record Crash(boolean before, long revision, Path token) {}
 
@@ -102,7 +103,8 @@ public final class CrashingCatalogStore implements CatalogStore {
     }
 
     /**
-     * Describes a catalog change: the kinds of the affected operations, with the steps they reach or their outcomes.
+     * Describes a change of the catalog (the stored cluster layout). For each affected operation, the text names the
+     * kind of operation and either the step reached or the final outcome.
      */
     private static String describe(CatalogState before, CatalogState after) {
         List<String> changes = new ArrayList<>();

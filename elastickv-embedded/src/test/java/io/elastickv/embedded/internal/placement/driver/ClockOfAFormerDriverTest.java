@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a catalog that was last written by a placement driver whose clock was wrong. */
+/**
+ * Tests a catalog (the stored cluster layout) with wrong timestamps. The timestamps were written by an earlier
+ * placement driver, the component that manages shards, on a node whose clock was wrong.
+ */
 class ClockOfAFormerDriverTest {
 
     private static final long HOUR = 3_600_000;
@@ -64,7 +67,8 @@ class ClockOfAFormerDriverTest {
         rig.succeed(0);
         rig.round();
         assertThat(told(rig)).containsExactly("n4");
-        // A placement driver that takes over much later does not repeat the notification.
+        // Much later, the application is no longer notified that the node was released, even by a placement driver that
+        // has taken over.
         rig.rounds(11 * ROUNDS_A_MINUTE);
         assertThat(told(rig)).isEmpty();
     }

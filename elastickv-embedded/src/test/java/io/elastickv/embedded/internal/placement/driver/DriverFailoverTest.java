@@ -23,9 +23,16 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Kills the placement driver before and after every action and every catalog write, in every kind of operation. A
- * successor then continues from the catalog. In the end, the operation must be completed or rolled back, each slot must
- * have exactly one owner, nothing may be left over, and the catalog must match the simulated cluster.
+ * Tests the failover of the placement driver, which runs operations such as splits and merges and records their steps
+ * in the catalog. For every kind of operation, the test kills the driver before and after every action and every
+ * catalog write. A new driver then continues from the catalog. In the end:
+ *
+ * <ul>
+ *   <li>the operation must be completed or rolled back;
+ *   <li>each slot must have exactly one owner;
+ *   <li>nothing may be left over;
+ *   <li>the catalog must match the simulated cluster.
+ * </ul>
  */
 class DriverFailoverTest {
 
@@ -158,7 +165,10 @@ class DriverFailoverTest {
                                 : PastOperation.Outcome.DONE));
     }
 
-    /** Each request and each catalog write in turn is lost, is executed without a reply, or is executed late. */
+    /**
+     * Injects one fault into each request and each catalog write in turn. There are three faults: the message is lost,
+     * the message is executed but the reply is lost, or the message is executed late.
+     */
     @Test
     void anyAnswerIsLost() {
         Map<Fate, Integer> runs = new EnumMap<>(Fate.class);

@@ -93,7 +93,8 @@ final class DriverRig {
     }
 
     /**
-     * Returns the time on a placement driver's clock. Observations of the cluster use that clock until the next call.
+     * Returns the time on the clock of the given placement driver. Until the next call, the simulated cluster's reports
+     * are timestamped with the same clock.
      */
     long clock(PlacementDriver of) {
         world.clockErrorMillis = clockErrors.getOrDefault(of, 0L);
@@ -170,8 +171,8 @@ final class DriverRig {
     }
 
     /**
-     * Runs planning passes until no operation is running, no action is delayed, and no operation has started for
-     * {@code quiet} passes.
+     * Runs the planner repeatedly until the cluster has settled. Settled means that no operation is running, no action
+     * is delayed, and the last {@code quiet} planner runs started no operation.
      */
     void settle(int most, int quiet) {
         int still = 0;

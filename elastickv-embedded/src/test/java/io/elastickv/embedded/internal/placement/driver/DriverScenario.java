@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 
 /**
- * Starts operations that cannot be requested through the API, by writing them to the catalog as if the placement driver
- * had planned them.
+ * Starts placement operations that the API cannot request. The class writes each operation directly to the catalog (the
+ * stored cluster state), as if the planner had chosen the operation.
  */
 final class DriverScenario {
 

@@ -20,9 +20,17 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the placement driver under random events. Nodes join, drain, fail and return. Shards split, merge and move.
- * Replies are lost, and placement drivers are killed or keep running after a successor has taken over. Finally, all
- * nodes return and the faults stop. The cluster must then settle in a healthy state that matches the catalog.
+ * Runs the placement driver, which splits, merges and moves shards, under random events:
+ *
+ * <ul>
+ *   <li>nodes join, drain, fail and return;
+ *   <li>shards split, merge and move;
+ *   <li>replies are lost;
+ *   <li>a driver is killed, or keeps running after a new driver has taken over.
+ * </ul>
+ *
+ * <p>Finally, all nodes return and the faults stop. The cluster must then settle in a healthy state that matches the
+ * catalog (the stored cluster layout).
  *
  * <p>{@code -Dsim.seeds=N} sets the number of seeds, and {@code -Dsim.seed=N} runs a single seed.
  */
@@ -182,7 +190,7 @@ class DriverSimulationTest {
                 if (rig.state().nodes().containsKey(node)) {
                     rig.world.revive(node);
                 } else {
-                    // The node was released, so its remaining data is not part of the cluster.
+                    // The node has been removed from the cluster, so any data that it still holds is ignored.
                     rig.world.forget(node);
                 }
             }

@@ -22,9 +22,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Simulates groups with their replicas, leaders and slots in virtual time. A requested action can be executed, be lost,
- * be executed without a reply, or be executed late without a reply. A request that the placement driver must never make
- * is recorded as a {@link #violations violation}.
+ * Simulates Raft groups with their replicas, leaders and slots in virtual time, for tests of the placement driver. If
+ * the driver makes a forbidden request, the request is recorded in {@link #violations}. Each request has one of four
+ * fates:
+ *
+ * <ul>
+ *   <li>it is executed normally;
+ *   <li>it is lost;
+ *   <li>it is executed, but the reply is lost;
+ *   <li>it is executed late, and the reply is lost.
+ * </ul>
  */
 final class FakeWorld implements Actions, Observations {
 
@@ -74,7 +81,10 @@ final class FakeWorld implements Actions, Observations {
     /** The maximum delay with which an unanswered replica change is executed. */
     private static final long LATE_MILLIS = 4_000;
 
-    /** The maximum delay of fenced actions, which is longer than any caller waits. */
+    /**
+     * The maximum delay of a late request that the receiver can recognize as outdated (a fenced request). The delay is
+     * longer than any caller waits.
+     */
     private static final long VERY_LATE_MILLIS = 120_000;
 
     long now = 1_000_000_000_000L;
@@ -133,8 +143,8 @@ final class FakeWorld implements Actions, Observations {
     }
 
     /**
-     * Advances the time, executes delayed actions and elects leaders. Observations show the state from before this
-     * call.
+     * Advances the time, executes delayed actions and elects leaders. The state that the placement driver observes lags
+     * behind: it is the state from before this call.
      */
     void tick(long millis) {
         look();
@@ -275,8 +285,8 @@ final class FakeWorld implements Actions, Observations {
                 }
             }
             if (node.equals(group.leader)) {
-                // The caller saw a different leader. The leader being removed first transfers its leadership, if there
-                // is a candidate.
+                // The replica to remove is the leader, although the caller saw a different leader. The replica first
+                // transfers its leadership, if another voter is available.
                 group.leader = group.replicas.keySet().stream()
                         .filter(other -> !other.equals(node) && isUp(other) && isVoter(group, other))
                         .findFirst()
@@ -391,7 +401,8 @@ final class FakeWorld implements Actions, Observations {
             }
             Group giving = groups.get(from);
             if (group.absorbed.contains(from + "@" + epoch)) {
-                // A shard that owns no slots has no route, so the leader to which this request must go is unknown.
+                // A shard that owns no slots is missing from the routing table, so the sender cannot find that shard's
+                // leader.
                 return giving == null || giving.slots == null ? Answer.noLeader("no leader is known") : Answer.DONE;
             }
             if (giving == null || giving.leader == null) {

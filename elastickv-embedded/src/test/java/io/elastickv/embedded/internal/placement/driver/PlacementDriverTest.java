@@ -174,8 +174,8 @@ class PlacementDriverTest {
     }
 
     /**
-     * The reply to a request is lost, so the request is repeated: once immediately, and once after the operation has
-     * finished.
+     * The reply to a request is lost, so the caller repeats the request twice: immediately, and again after the
+     * operation has finished. The operation must run only once.
      */
     @Test
     void whatIsAskedForAgainIsDoneOnce() {
@@ -527,8 +527,8 @@ class PlacementDriverTest {
     }
 
     /**
-     * The source's copy must be deleted by this merge, because there may never be another merge, and no other code
-     * looks for the leftover data.
+     * A merge must not end before the source shard has deleted its copy of the moved data. No other code looks for such
+     * leftover data, and there may never be another merge that would delete it.
      */
     @Test
     void aMergeThatHasTakenInGoesOnUntilThatIsDeletedWhereItWas() {
@@ -580,8 +580,8 @@ class PlacementDriverTest {
     }
 
     /**
-     * Other operations may need the merge's shards, so the merge must time out even if the placement driver changes
-     * meanwhile.
+     * A stalled merge must time out, because other operations may need the same shards. The timeout must also work if a
+     * new placement driver takes over in the meantime.
      */
     @Test
     void aMergeThatIsHalfDoneEndsAfterAWhileAndIsFinishedWhenItIsAskedForAgain() {

@@ -129,7 +129,10 @@ class ScalingTest {
         assertThat(after(120, nodes(2, 1)).add()).isEqualTo(1);
     }
 
-    /** The drain could not finish otherwise, because one of the nodes that could take the replicas is lost. */
+    /**
+     * The cluster must request a new node so that a drain can finish. The drained replicas have nowhere to go, because
+     * one of the possible target nodes is lost.
+     */
     @Test
     void aDrainThatLacksANodeGetsOne() {
         List<Scaling.Node> nodes = nodes(3, 100);

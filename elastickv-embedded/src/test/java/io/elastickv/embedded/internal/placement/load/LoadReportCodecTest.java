@@ -64,8 +64,9 @@ final class LoadReportCodecTest {
     }
 
     /**
-     * Earlier versions read only the lowest two bits of a replica's flags, and reject a report that is longer or has a
-     * different version.
+     * The new flag bits must be invisible to earlier versions, which read only the lowest two bits of a replica's
+     * flags. Nothing else in the report may change: earlier versions reject a report that is longer or has a different
+     * version number.
      */
     @Test
     void forEarlierVersionsOnlyBitsDifferAtWhichTheyDoNotLook() {
@@ -79,8 +80,8 @@ final class LoadReportCodecTest {
                 assertThat(with[i] & 3).isEqualTo(without[i] & 3);
             }
         }
-        // These are the offsets of both replicas' flags. In the bytes above, the flags are 03 after shard 03, and 02
-        // after shard f0a204.
+        // Bytes 18 and 65 hold the flags of the two replicas. In the hex dump above, these are the 03 that follows
+        // shard ID 03, and the 02 that follows shard ID f0a204.
         assertThat(changed).containsExactly(18, 65);
     }
 

@@ -142,7 +142,8 @@ final class LoadTableTest {
 
     @Test
     void aKeysShareIsWeighedByWhatEachReplicaServed() {
-        // The key receives 90 of 100 operations on n1 and 10 of 100 on n2, which is half of the total.
+        // The key receives 90 of 100 operations on n1, and 10 of 100 on n2. That makes 100 of 200 operations, or half
+        // of the total.
         book.put(report("n1", 1, leader(7, slot(9, 60, 40, key(9, "k", 0.9)))), 0);
         book.put(report("n2", 1, follower(7, slot(9, 100, 40, key(9, "k", 0.1), key(9, "other", 0.3)))), 0);
 
@@ -170,7 +171,7 @@ final class LoadTableTest {
 
     @Test
     void aMovedLeadershipIsNoDipInTheLoad() {
-        // The old leader's read average decays with the same weight with which the new leader's average rises.
+        // The old leader's moving average of reads falls at the same rate at which the new leader's average rises.
         double fade = Math.exp(-1 / 3.0);
         double old = 90;
         double young = 0;

@@ -43,7 +43,10 @@ class MemorySimulationTest {
             reports.clear();
         }
 
-        /** Counts a learner in full, as if its data had arrived at once. */
+        /**
+         * Returns the memory that a node uses. A learner replica counts with its full size, as if all its data had
+         * already arrived.
+         */
         long used(String node) {
             return cluster.shards.values().stream()
                     .filter(shard -> shard.replicaOn(node) != null)

@@ -36,7 +36,10 @@ final class PlanChecker {
         check(catalog, MemoryView.UNKNOWN, plan, now);
     }
 
-    /** Checks a plan for nodes with limited memory, which may be passed over although their zone is the best. */
+    /**
+     * Checks a plan for a cluster whose nodes have limited memory. The planner may skip a node that lacks memory, even
+     * if that node is in the best zone.
+     */
     static void check(CatalogView catalog, MemoryView memory, Plan plan, long now) {
         if (!plan.operations().isEmpty()) {
             new PlanChecker(catalog, memory, now).check(plan);

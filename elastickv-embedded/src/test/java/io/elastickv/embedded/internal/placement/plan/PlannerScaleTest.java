@@ -13,8 +13,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures the duration of a planning pass in a large cluster. There are more shards than slots, so each slot belongs
- * to several shards. This overlap does not affect the planner as long as no shards are merged.
+ * Measures how long one run of the planner takes in a large cluster. The simulated cluster has more shards than there
+ * are slots, so each slot belongs to several shards. This overlap does not affect the planner as long as no shards are
+ * merged.
  */
 final class PlannerScaleTest {
 
@@ -44,8 +45,8 @@ final class PlannerScaleTest {
     }
 
     /**
-     * Simulates a cluster whose hot spots move every minute, and whose nodes fail permanently or briefly, leave and
-     * join. The cluster must settle afterwards.
+     * Simulates a cluster whose hot spots move every minute. Meanwhile, nodes join, leave, fail briefly and fail
+     * permanently. The cluster must settle afterwards.
      */
     private static void live(int nodeCount, int shardCount, int slots, int seconds) {
         PlanSettings settings = new PlanSettings(

@@ -212,8 +212,8 @@ final class PlannerSimulationTest {
     }
 
     /**
-     * Five nodes cannot lead 17 shards evenly enough to stay within a narrow tolerance. The planner must not keep
-     * trying.
+     * Five nodes cannot lead 17 shards evenly enough to stay within a narrow tolerance. The planner must accept the
+     * imbalance instead of moving leaders forever.
      */
     @Test
     void leadersThatCannotBeEvenDoNotFollowTheNoise() {
@@ -292,7 +292,9 @@ final class PlannerSimulationTest {
         return cluster.shares().values().stream().mapToDouble(v -> v).max().orElseThrow();
     }
 
-    /** Returns the offered load of the shards that each node leads, relative to the mean. */
+    /**
+     * Returns, for each node, the requested load of the shards that the node leads, divided by the mean over all nodes.
+     */
     private static Map<String, Double> led(SimulatedCluster cluster) {
         Map<String, Double> led = new TreeMap<>();
         cluster.nodes.keySet().forEach(node -> led.put(node, 0.0));
@@ -361,8 +363,8 @@ final class PlannerSimulationTest {
         assertThat(Arrays.stream(perMinute).average().orElseThrow())
                 .as(Arrays.toString(perMinute))
                 .isLessThan(50);
-        // Shards that were split minutes ago and are now cold still have to be merged. Those merges are not a response
-        // to load, so they are postponed until after this check.
+        // Postpone merges until after this check. Some shards were split minutes ago and are now cold, so the planner
+        // would merge them. Those merges would not be a response to load, which is all that this check is about.
         PlanSettings settings = cluster.settings;
         cluster.settings = settings.with(new PlanSettings.Merging(Long.MAX_VALUE, 20, 512 * MIB, 1));
         assertRestsAfter(cluster, 120);

@@ -140,7 +140,8 @@ final class PlannerTest {
         nodes("a", "b", "c", "d");
         shard(1, "a", "b", "c", "d");
         down("c", 1000);
-        // Two of the three remaining replicas would be a quorum, but the unresponsive replica is the one to remove.
+        // The planner must remove the unresponsive replica c. Removing a healthy replica would also leave a quorum (two
+        // of three), but would be the wrong choice.
         assertThat(operations()).containsExactly(new Operation.RemoveReplica(1, 1, "c"));
     }
 
@@ -235,8 +236,8 @@ final class PlannerTest {
     }
 
     /**
-     * The timestamp comes from a node whose clock was wrong. It must not prevent the split of a hot shard until that
-     * time arrives.
+     * A node with a wrong clock has stored a timestamp far in the future. The planner must ignore that timestamp
+     * instead of postponing the split of a hot shard until then.
      */
     @Test
     void aStampOfTheFarFutureCountsForNothing() {
@@ -311,8 +312,8 @@ final class PlannerTest {
     }
 
     /**
-     * The key's writes still go to the leader. The leader's node is therefore busy enough, and must not lead additional
-     * shards.
+     * Only the reads of a hot key are spread over the replicas. The key's writes still go to the leader, so the
+     * leader's node stays busy and must not lead additional shards.
      */
     @Test
     void onlyTheReadsOfARelievedKeyAreSpread() {
@@ -350,15 +351,16 @@ final class PlannerTest {
         load(2, 980);
         load(3, 720);
         load(4, 300);
-        // After the transfer, b would carry 1.28 times the mean load, while a currently carries 1.3 times.
+        // A leadership transfer would barely help: node a now carries 1.3 times the mean load, and afterwards node b
+        // would carry 1.28 times the mean load.
         assertThat(operations()).noneMatch(op -> op instanceof Operation.TransferLeader);
         load(2, 700);
         assertThat(operations()).contains(new Operation.TransferLeader(4, 1, "a", "b"));
     }
 
     /**
-     * Handing over idle shards would remove too little load from the node to justify the additional disruption for its
-     * callers.
+     * An overloaded node must not transfer the leadership of idle shards. The transfers would remove almost no load,
+     * but would disrupt the callers of those shards.
      */
     @Test
     void aNodeThatFollowsAHotShardDoesNotHandOverIdleOnes() {
@@ -495,7 +497,10 @@ final class PlannerTest {
         assertThat(operations()).noneMatch(op -> op instanceof Operation.MergeShards);
     }
 
-    /** Otherwise, the zone rule would keep undoing the moves that prepare the merge. */
+    /**
+     * A shard that is being prepared for a merge must keep replicas in all its zones. Otherwise, the rule that spreads
+     * replicas over zones would keep undoing the preparatory moves.
+     */
     @Test
     void aShardThatIsToBeMergedStaysInAllItsZones() {
         for (String name : List.of("a1", "b1", "c1", "a2", "b2", "c2")) {
@@ -603,7 +608,10 @@ final class PlannerTest {
         assertThat(operations()).hasSize(1);
     }
 
-    /** Otherwise, the planner would keep choosing a node that is healthy but cannot reach the shard's leader. */
+    /**
+     * A node that recently refused a replica must be chosen last. Without this rule, the planner would keep choosing a
+     * node that is healthy but cannot reach the shard's leader.
+     */
     @Test
     void aNodeThatRefusedNotLongAgoIsTheLastChoice() {
         nodes("a", "b", "c", "d", "e");

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that load is moved only from nodes that are short of CPU to nodes that are not. All other placement work also
- * happens on idle nodes.
+ * Tests that the planner moves load only from nodes that are short of CPU, and only to nodes that have spare CPU.
+ * Placement work with other purposes must happen even if all nodes are idle.
  */
 final class ShortageTest {
 
@@ -91,7 +91,7 @@ final class ShortageTest {
         assertThat(mostUsed(cluster)).isLessThan(0.8);
     }
 
-    /** The shard's node has enough spare CPU, however far its load exceeds the mean. */
+    /** A hot shard must not be split if its node has spare CPU, even if the node's load is far above the mean. */
     @Test
     void theHotShardOfANodeThatIsNotShortStaysWhole() {
         SimulatedCluster cluster = hotShard();
@@ -105,8 +105,8 @@ final class ShortageTest {
     }
 
     /**
-     * This happens when several nodes share a machine, or when the cluster is too small. Spreading the load would only
-     * make the batches smaller.
+     * If all nodes are short of CPU, the planner must not move load. All nodes are short when they share a machine, or
+     * when the cluster is too small. Spreading the load would then only make the request batches smaller.
      */
     @Test
     void nodesThatAreAllShortKeepWhatTheyHave() {

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * A cluster in virtual time that executes the planner's operations. Operations take time and can fail, nodes fail and
- * return, leaders are elected, and loads are observed through a moving average. One step is one second. Every plan is
- * checked.
+ * A simulated cluster that executes the planner's operations in virtual time, in steps of one second. Operations take
+ * time and can fail. Nodes fail and return, and leaders are elected. The planner sees the loads as moving averages.
+ * Every plan is checked against the placement rules.
  */
 final class SimulatedCluster {
 
@@ -56,14 +56,17 @@ final class SimulatedCluster {
     double writeNanos = 3_000;
     double noise = 0.05;
     /**
-     * Noise that affects all slots of a shard equally for several seconds, as on machines that are occasionally busy
-     * with other work.
+     * The amount of random noise in a shard's load. The noise affects all slots of the shard equally and lasts several
+     * seconds, as on a machine that is occasionally busy with other work.
      */
     double shardNoise;
 
     /** A node's CPU capacity, in units of cost. If the value is 0, nodes do not report their CPU utilization. */
     double capacity;
-    /** Overrides the CPU utilization of nodes on which other work determines the utilization. */
+    /**
+     * Fixed CPU utilizations by node name. An entry replaces the computed utilization, to simulate a node whose CPU is
+     * used by other work.
+     */
     final Map<String, Double> otherwiseUsed = new TreeMap<>();
     /** The nodes that do not report their CPU utilization. */
     final Set<String> silent = new HashSet<>();
@@ -81,8 +84,8 @@ final class SimulatedCluster {
     long planNanos;
 
     /**
-     * The offset of a shard's slots in the arrays, if the offset is not 0. Offsets allow more shards than there are
-     * slots.
+     * For each shard, the offset of its slots in the per-slot arrays. Shards with the offset 0 have no entry. The
+     * offsets let several shards use the same slot numbers, so a simulation can have more shards than slots.
      */
     private final Map<Integer, Integer> layers = new HashMap<>();
 
@@ -461,8 +464,8 @@ final class SimulatedCluster {
     }
 
     /**
-     * Returns the shard without its replica on node {@code without}, and with the replica {@code with} unless that is
-     * null.
+     * Returns a copy of the shard's state with changed replicas. The replica on node {@code without} is removed. If
+     * {@code with} is not null, that replica is added.
      */
     static ShardState replicas(ShardState shard, String without, ReplicaState with) {
         List<ReplicaState> replicas = new ArrayList<>(shard.replicas());

@@ -70,7 +70,7 @@ final class SpreadingLimitsTest {
                 .toList();
     }
 
-    /** Creates an overload that two leadership transfers end. Shard 3 has little load. */
+    /** Overloads one node in such a way that two leadership transfers remove the overload. Shard 3 has little load. */
     private void overloadOneNode() {
         for (int id = 0; id < 3; id++) {
             shard(id, 10_000, "a", "b", "c");
@@ -192,7 +192,7 @@ final class SpreadingLimitsTest {
         assertThat(planned(Rule.LEADER_BALANCE)).isEmpty();
     }
 
-    /** Creates the given number of shards, of which all but the first three have very little of the load. */
+    /** Creates the given number of shards. The first three shards get almost all of the load. */
     private void leaveShardsBehind(int count) {
         shard(0, 10_000, "a", "b", "c");
         shard(1, 10_000, "b", "a", "c");

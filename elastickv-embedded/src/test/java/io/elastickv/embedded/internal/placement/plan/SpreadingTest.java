@@ -122,7 +122,10 @@ final class SpreadingTest {
         }
     }
 
-    /** The long-term averages are then far above the current load of every shard, although no hot spot has moved. */
+    /**
+     * After the cluster's throughput has fallen, every shard's long-term average is far above its current load. The
+     * planner must not mistake this for a hot spot that has moved.
+     */
     @Test
     void aNodeThatJoinsAfterTheThroughputHasFallenLeadsAtOnce() {
         SimulatedCluster cluster = cluster(1, 3, MIB);
@@ -137,7 +140,10 @@ final class SpreadingTest {
         assertThat(cluster.shards.values()).anyMatch(shard -> "n103".equals(shard.leader()));
     }
 
-    /** No load can be spread on such a machine, so nothing is gained by postponing the moves. */
+    /**
+     * All nodes share one saturated machine, so spreading load cannot help. The planner therefore has no reason to
+     * postpone moving replicas to the new node.
+     */
     @Test
     void aNodeThatJoinsASaturatedSharedMachineGetsItsReplicas() {
         SimulatedCluster cluster = cluster(1, 3, MIB);

@@ -63,7 +63,8 @@ class BallotTest {
     @Test
     void lossesOfDifferentTermsAreCountedSeparately() {
         long more = FORGOT + 2;
-        // Only one voter may have lost entries of terms 8 and 9. The third voter may have acknowledged those entries.
+        // One voter may have lost entries of terms up to 7, and a second voter entries of terms up to 9. The third
+        // voter's vote is needed, because that voter may have acknowledged entries of terms 8 and 9.
         assertThat(ballot(3, FORGOT, more).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, FORGOT, more, REMEMBERS).elects(LAST_TERM)).isTrue();
     }

@@ -11,7 +11,10 @@ public final class BrokenCores {
         COMMIT_OWN_TERM,
         /** A read needs a ReadIndex round that reaches a majority. */
         READ_QUORUM,
-        /** Only the acknowledgements of a ReadIndex round that began after a read confirm that read. */
+        /**
+         * A read is confirmed only by acknowledgements of a ReadIndex heartbeat round that began after the read
+         * arrived.
+         */
         READ_ROUND,
         /** A leader serves no read before the first entry of its term is committed. */
         READ_AFTER_NOOP,

@@ -23,8 +23,8 @@ class CorePlantedBugsTest {
     private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 4_000);
 
     /**
-     * The seeds that most recently exposed the rare bugs. The test tries such a seed first, and searches all seeds if
-     * that seed does not expose the bug.
+     * For each rare bug, the seed that most recently exposed the bug. The test tries that seed first. If the bug does
+     * not show, the test searches all seeds.
      */
     private static final Map<Broken, Integer> SHOWN_BY = Map.of(
             Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 67,
@@ -49,7 +49,8 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * A follower's request replaces the ReadIndex round, although the follower and the leader are not a majority.
+         * The leader takes a follower's read request as confirmation of its leadership, and skips the ReadIndex round.
+         * The bug is that the leader does so even if these two nodes are not a majority.
          */
         FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
@@ -115,7 +116,10 @@ class CorePlantedBugsTest {
                 return durable;
             }
         }),
-        /** A follower acknowledges its last index instead of the last index verified against the leader's log. */
+        /**
+         * A follower acknowledges the last index of its own log. A correct follower acknowledges only the last index
+         * that it has verified against the leader's log.
+         */
         ACKS_NAME_THE_LAST_INDEX(new SimMutation() {
             @Override
             RaftMessage sent(SimCluster cluster, SimNode from, String to, RaftMessage message) {
@@ -161,7 +165,10 @@ class CorePlantedBugsTest {
                 return true;
             }
         })),
-        /** A configuration takes effect when it is committed instead of when it is appended. */
+        /**
+         * A node starts to use a new membership configuration only when the entry is committed. Raft requires the node
+         * to use the configuration as soon as the entry is appended.
+         */
         CONFIGURATIONS_IN_EFFECT_WHEN_COMMITTED(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
             Configuration inEffect(Configurations configurations, long commitIndex) {
@@ -196,14 +203,14 @@ class CorePlantedBugsTest {
                 return true;
             }
         })),
-        /** A node that lost its disk rejoins and votes under its old identity. */
+        /** A node whose disk was lost rejoins the group and votes under the old member identity. */
         WIPED_NODES_COME_BACK_UNDER_THEIR_NAME(new SimMutation(SimCluster.Profile.SNAPSHOTS) {
             @Override
             String nameAfterWipe(String before, String fresh) {
                 return before;
             }
         }),
-        /** A node votes although it has lost the end of its log. */
+        /** A node votes despite having lost the last entries of its log. */
         VOTES_WITHOUT_MEMORY(new SimMutation(SimCluster.Profile.SNAPSHOTS, new Rules() {
             @Override
             boolean votesWithoutMemory() {
@@ -211,8 +218,8 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * After all nodes have lost the ends of their logs, a node assumes that its committed entries match the
-         * leader's entries.
+         * After all nodes have lost their last log entries, a node wrongly assumes that the entries it knew as
+         * committed still match the leader's log.
          */
         COMMITTED_TAKEN_FOR_AGREED(new SimMutation(SimCluster.Profile.POWER_CUTS, new Rules() {
             @Override
@@ -221,7 +228,8 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * A follower votes as soon as its leader is reported unreachable, despite its lease promise (Ongaro, 6.4.1).
+         * A follower has promised not to vote during the leader's lease (Ongaro, 6.4.1). The follower breaks that
+         * promise as soon as the leader is reported unreachable.
          */
         PROMISES_NOT_KEPT(new Leasing(new Rules() {
             @Override
@@ -236,7 +244,10 @@ class CorePlantedBugsTest {
                 return false;
             }
         })),
-        /** The leader uses the whole promised time, without a margin for clock drift. */
+        /**
+         * The leader relies on its lease for the whole time that the followers promised not to vote. The leader leaves
+         * no margin for clock drift.
+         */
         LEASES_WITHOUT_A_MARGIN(new Leasing(new Rules() {
             @Override
             long usableLease(long askedNanos) {
@@ -250,7 +261,10 @@ class CorePlantedBugsTest {
                 return false;
             }
         })),
-        /** The host checks the leader lease against the clock reading of its previous tick. */
+        /**
+         * The code that runs the Raft core checks the leader lease against an outdated time, which was read at the
+         * previous tick.
+         */
         LEASES_JUDGED_BY_AN_OLD_CLOCK(new Leasing(Rules.RAFT) {
             @Override
             boolean rereadsClock() {
@@ -295,7 +309,8 @@ class CorePlantedBugsTest {
             try {
                 new SimCluster(seed, rule.mutation).run();
             } catch (IllegalStateException | SimOracle.Violation e) {
-                // A stuck cluster does not count. The simulation must detect a safety violation.
+                // A cluster that merely gets stuck does not count as detecting the bug. The simulation must find a
+                // safety violation.
                 String message = String.valueOf(e.getMessage());
                 found = message.startsWith("liveness") ? null : message;
             }

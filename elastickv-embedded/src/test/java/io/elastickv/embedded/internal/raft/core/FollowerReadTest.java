@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when a follower's ReadIndex request confirms the leadership by itself, so that no ReadIndex round is needed.
+ * Tests when a follower's ReadIndex request is enough to confirm that the leader is still the leader. In that case, the
+ * leader needs no heartbeat round for the read.
  */
 class FollowerReadTest {
 

@@ -92,8 +92,8 @@ class GoldenConversationsTest {
     }
 
     /**
-     * An entry of an old term is committed only with an entry of the leader's term, even if a majority stores the old
-     * entry (Ongaro, figure 3.7).
+     * An entry of an old term is not committed merely because a majority stores it. The entry is committed only
+     * together with a later entry of the leader's own term (Ongaro, figure 3.7).
      */
     @Test
     void figureEight() {
@@ -194,7 +194,10 @@ class GoldenConversationsTest {
         assertThat(cluster.propose("n3", "b")).isEqualTo(new Proposal.Accepted(4, 2));
     }
 
-    /** A follower's reads share one request, and the leader's reads use ReadIndex rounds (Ongaro, 6.4). */
+    /**
+     * Concurrent reads on a follower share one request to the leader. Reads on the leader are confirmed by ReadIndex
+     * heartbeat rounds (Ongaro, 6.4).
+     */
     @Test
     void readRound() {
         ScriptedCluster cluster = new ScriptedCluster(3);
@@ -375,7 +378,10 @@ class GoldenConversationsTest {
                 """);
     }
 
-    /** A follower has lost the end of its log, although the leader has recorded those entries as acknowledged. */
+    /**
+     * A follower has lost its last log entries after acknowledging them, so the leader believes that the follower still
+     * has those entries.
+     */
     @Test
     void aFollowerRecoversTheLostEndOfItsLog() {
         ScriptedCluster cluster = new ScriptedCluster(3);

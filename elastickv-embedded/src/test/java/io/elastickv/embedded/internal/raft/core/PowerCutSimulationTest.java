@@ -6,9 +6,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates clusters in which all machines lose power at once with unsynced logs, and then continue with the remaining
- * data. Writes that are acknowledged afterwards must have the usual guarantees. The system properties of
- * {@link SimulationTest} also apply here.
+ * Simulates clusters in which all machines lose power at once while their logs are not synced. The clusters then
+ * continue with the data that remains. Writes that are acknowledged after the power cut must have the usual guarantees.
+ * The system properties of {@link SimulationTest} also apply here.
  */
 @Tag("simulation")
 @Tag("slow")

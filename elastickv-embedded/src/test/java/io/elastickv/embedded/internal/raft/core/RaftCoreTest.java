@@ -249,7 +249,10 @@ class RaftCoreTest {
         assertThat(c.propose("n1", "x".repeat(400))).isInstanceOf(Proposal.Accepted.class);
     }
 
-    /** A host is always late if its tick interval is almost as long as the election timeout. */
+    /**
+     * A node must detect a silent peer even if its timer ticks are always late. Ticks are always late if the tick
+     * interval is almost as long as the election timeout.
+     */
     @Test
     void aNodeWhoseTicksAreAlwaysLateStillDetectsSilence() {
         ScriptedCluster c = new ScriptedCluster(3);
@@ -298,7 +301,8 @@ class RaftCoreTest {
     }
 
     /**
-     * Heartbeats are aligned regardless of a group's last activity, so a node can batch the heartbeats of its groups.
+     * All Raft groups send their heartbeats at the same moments, regardless of each group's last activity. A node can
+     * therefore batch the heartbeats of its groups.
      */
     @Test
     void idleGroupsSendTheirHeartbeatsAtTheSameTime() {

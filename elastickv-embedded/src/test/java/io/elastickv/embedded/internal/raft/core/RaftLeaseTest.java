@@ -136,7 +136,8 @@ class RaftLeaseTest {
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");
         assertThat(cluster.core("n2").term()).isEqualTo(1);
-        // The promise also holds when n2 learns of the new term from another message.
+        // The promise of n2 not to vote during the leader's lease also holds if n2 learns of the new term from another
+        // message.
         cluster.core("n2").step("n3", new RaftMessage.VoteResponse(9, false));
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");

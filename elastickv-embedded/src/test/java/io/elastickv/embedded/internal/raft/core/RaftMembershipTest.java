@@ -65,8 +65,9 @@ class RaftMembershipTest {
     }
 
     /**
-     * Otherwise, no node could be elected. The candidate that needs the learner's vote has a shorter log, so the
-     * learner rejects it.
+     * A learner must become the leader as a last resort, because no other node can be elected. The remaining candidate
+     * needs the learner's vote. The learner refuses that vote, because the candidate's log is shorter than the
+     * learner's log.
      */
     @Test
     void aLearnerWithTheLongestLogLeadsAsALastResortAndHandsOver() {
@@ -228,7 +229,10 @@ class RaftMembershipTest {
                 .isEqualTo(new Configuration(before.version() + 1, before.voters(), before.learners()));
     }
 
-    /** Otherwise, no node could ever be elected again, because the remaining member lacks an entry (Ongaro, 4.2.2). */
+    /**
+     * A member must keep campaigning while its removal is uncommitted (Ongaro, 4.2.2). In this test, the only other
+     * member lacks an entry and cannot win, so no leader could ever be elected otherwise.
+     */
     @Test
     void aMemberStillCampaignsWhileItsRemovalIsUncommitted() {
         ScriptedCluster two = new ScriptedCluster(2);
@@ -255,8 +259,8 @@ class RaftMembershipTest {
     }
 
     /**
-     * A member whose removal is uncommitted must also campaign if it joined without a configuration and has lost its
-     * commit index in a restart.
+     * A member whose removal is not committed yet must still campaign. In this test, the member has little information:
+     * it joined without an initial configuration, and a restart has erased its commit index.
      */
     @Test
     void aMemberWithAnUncommittedRemovalCampaignsWithoutACommitIndex() {

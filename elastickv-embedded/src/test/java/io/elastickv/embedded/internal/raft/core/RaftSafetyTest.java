@@ -262,7 +262,8 @@ class RaftSafetyTest {
         }
         assertThat(last).isNotNull();
         assertThat(last.matchIndex()).isEqualTo(2);
-        // Entries that were verified against one leader do not count as verified for the next leader.
+        // A follower has verified that its entries match one leader's log. That check does not carry over to the next
+        // leader.
         step(c, "n1", "n3", append(4, 1, 1, 0));
         for (ScriptedCluster.Mail m : c.take("n1", "n3")) {
             assertThat(((AppendResponse) m.message()).matchIndex()).isLessThanOrEqualTo(1);

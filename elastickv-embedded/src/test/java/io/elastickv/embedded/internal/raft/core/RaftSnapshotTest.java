@@ -271,7 +271,8 @@ class RaftSnapshotTest {
         one.start("n1");
         byte[] marker = {42};
         one.core("n1").markLosses(wallMillis -> Optional.of(marker));
-        // The loss stays recorded until the marker is committed, so that an earlier crash cannot skip the marker.
+        // After losing entries, the leader writes a marker entry that reports the loss. The node must remember the loss
+        // until that entry is committed, or a crash could prevent the marker from ever being written.
         assertThat(one.core("n1").memoryLost()).isTrue();
 
         one.elect("n1");

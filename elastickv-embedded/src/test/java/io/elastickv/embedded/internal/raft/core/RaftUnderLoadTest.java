@@ -11,7 +11,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader's behavior while reads keep postponing its heartbeats, and while large appends are delayed. */
+/**
+ * Tests a leader under load. In one case, constant reads keep postponing the leader's heartbeats. In the other case,
+ * large append requests are delayed.
+ */
 final class RaftUnderLoadTest {
     private static final String LARGE = "x".repeat(100_000);
 
@@ -23,7 +26,10 @@ final class RaftUnderLoadTest {
         c.elect("n1");
     }
 
-    /** Reads every 10 ms. Returns the messages to n3 of the given type, which are withheld; the others arrive. */
+    /**
+     * Issues a read every 10 ms for the given time. Messages of the given type that are addressed to n3 are withheld
+     * and returned. All other messages are delivered.
+     */
     private List<Mail> readFor(long millis, Class<? extends RaftMessage> withheldType) {
         List<Mail> withheld = new ArrayList<>();
         for (long passed = 0; passed < millis; passed += 10) {

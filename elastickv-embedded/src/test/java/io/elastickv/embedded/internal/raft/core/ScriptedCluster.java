@@ -225,7 +225,7 @@ final class ScriptedCluster {
         return proposal;
     }
 
-    /** Creates a replica, adds it as a learner, and lets it catch up. */
+    /** Creates a replica, adds the replica to the group as a learner, and lets the learner catch up. */
     void addLearner(String leader, String name) {
         make(name);
         change(leader, new MemberChange.AddLearner(name));

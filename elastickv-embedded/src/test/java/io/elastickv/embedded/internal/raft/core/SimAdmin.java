@@ -5,9 +5,11 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Changes the membership of a {@link SimCluster}. It adds learners on spare and wiped nodes, promotes learners, and
- * removes or replaces members, including the leader. It never proposes a configuration that lacks a majority of
- * available voters, because no consensus algorithm can recover from such a configuration.
+ * Changes the membership of a {@link SimCluster}. This class adds learners on spare nodes and on nodes whose disks were
+ * erased, and promotes learners. It also removes or replaces members, including the leader.
+ *
+ * <p>Every proposed configuration has a majority of available voters, because no consensus algorithm could recover
+ * without such a majority.
  */
 final class SimAdmin {
 

@@ -10,17 +10,24 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Checks liveness under load. In a healthy cluster, a follower is stopped and restarted while reads and writes
- * continue. Every replica must then catch up within a bounded time, and receive at most twice the bytes that it needs.
+ * Checks that a follower catches up under load. In a healthy cluster, a follower is stopped and restarted while reads
+ * and writes continue. Every replica must then catch up within a bounded time. No replica may be sent more than twice
+ * the bytes that it needs.
  */
 final class SimCatchUp {
 
     private static final long MILLI = SimCluster.MILLI;
 
-    /** Fifty election timeouts. The slowest simulated link carries the largest backlog in less than half this time. */
+    /**
+     * The time allowed for catching up, which is fifty election timeouts. The slowest simulated link transfers the
+     * largest backlog in less than half this time.
+     */
     private static final long CATCH_UP_NANOS = 5_000 * MILLI;
 
-    /** One probe or retry may repeat an append, however little the replica needs. */
+    /**
+     * The number of extra bytes that a replica may be sent. Even if the replica needs very little data, one probe or
+     * retry may send an append request twice.
+     */
     private static final long SLACK_BYTES = 3_000;
 
     /** The entries that were sent to one replica. */

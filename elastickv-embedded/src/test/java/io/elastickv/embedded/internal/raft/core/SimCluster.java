@@ -32,7 +32,10 @@ final class SimCluster {
     static final long MILLI = 1_000_000;
     static final long TICK_NANOS = 10 * MILLI;
     private static final long FAULTY_NANOS = 1_500 * MILLI;
-    /** Long enough for a majority to continue without nodes that restart late, and for groups to become idle. */
+    /**
+     * The duration of a long fault phase. The phase is long enough for a majority to continue without the nodes that
+     * restart late, and for groups to become idle.
+     */
     private static final long LONG_FAULTY_NANOS = 5_000 * MILLI;
 
     private static final long RECOVERY_NANOS = 15_000 * MILLI;
@@ -40,7 +43,10 @@ final class SimCluster {
     /** The limit that detects an endless exchange of messages. A correct run needs far fewer events. */
     private static final long MAX_EVENTS = 200_000;
 
-    /** The situation that a seed emphasizes. Every profile also includes the general faults. */
+    /**
+     * The kind of situation that a simulation run concentrates on. Each seed uses one profile, and every profile also
+     * includes the general faults.
+     */
     enum Profile {
         ANYTHING,
         /** Most newly elected leaders are killed or isolated within milliseconds (Ongaro, figure 3.7). */
@@ -119,7 +125,8 @@ final class SimCluster {
         Profile drawn = profiles[random.nextInt(profiles.length - 1)];
         profile = mutation.profile() != null ? mutation.profile() : drawn;
         List<String> names = new ArrayList<>();
-        // With an even number of voters, adding one voter and removing another can create disjoint majorities.
+        // With an even number of voters, two concurrent changes (one adds a voter, the other removes a voter) can
+        // produce configurations whose majorities do not overlap.
         int size = profile == Profile.MEMBERSHIP && random.nextBoolean() ? 2 + 2 * random.nextInt(2) : drawnSize;
         for (int i = 1; i <= size; i++) {
             names.add("n" + i);
@@ -147,7 +154,8 @@ final class SimCluster {
 
     RaftConfig config(String name) {
         if (mutation.slowLinks()) {
-            // As in production, the window holds many appends, and an append can be much larger than a small message.
+            // As in production, many append requests can be in flight at once, and an append request can be much larger
+            // than a small message.
             return new RaftConfig(
                     name,
                     100 * MILLI,
@@ -359,8 +367,8 @@ final class SimCluster {
     }
 
     /**
-     * Returns whether each configuration has a majority of available voters without {@code except}. A group without
-     * such a majority could never commit again.
+     * Returns whether each configuration would still have a majority of available voters if the member {@code except}
+     * were lost. A group without such a majority could never commit again.
      */
     boolean survive(Collection<Configuration> configurations, @Nullable String except) {
         for (Configuration c : configurations) {
@@ -454,9 +462,14 @@ final class SimCluster {
     }
 
     /**
-     * Checks liveness after the last fault. A write must be acknowledged, wiped members must be replaced, and all
-     * members must apply every entry. A node that is wiped afterwards must also be replaced. Finally, every member must
-     * serve a read.
+     * Checks liveness after the last fault, in this order:
+     *
+     * <ul>
+     *   <li>A write must be acknowledged, members whose disks were erased must be replaced, and all members must apply
+     *       every entry.
+     *   <li>If one more disk is then erased, that member must be replaced too.
+     *   <li>Every member must serve a read.
+     * </ul>
      */
     private void checkRecovery() {
         long deadline = nowNanos + RECOVERY_NANOS;

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 final class SimDisk {
 
     /**
-     * The state at a log index. The contents are omitted, because the committed entries up to that index determine
-     * them.
+     * A checkpoint of the state at a log index. The record omits the data, because the committed entries up to that
+     * index determine the data.
      */
     record Checkpoint(long index, long term, Configuration configuration) {}
 
@@ -24,8 +24,8 @@ final class SimDisk {
     /** The configuration with which the replica was created. */
     final Configuration initialConfiguration;
     /**
-     * The highest term whose entries may be missing from the end of the log. The value is 0 if nothing is missing, or
-     * once the core reports that it has recovered.
+     * The highest term whose entries may be missing from the end of the log. The value is 0 if nothing is missing. The
+     * value is reset to 0 when the Raft core reports that it has recovered.
      */
     long forgottenUpToTerm;
     /** The terms of the lost entries, by index. The replica had acknowledged these entries as durable. */

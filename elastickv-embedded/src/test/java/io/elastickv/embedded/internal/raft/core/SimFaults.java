@@ -215,8 +215,8 @@ final class SimFaults {
     }
 
     /**
-     * Cuts the power of all machines while their logs are unsynced. Each node keeps a different prefix of its log.
-     * Checkpoints are synced, so a checkpoint may be ahead of the log.
+     * Cuts the power of all machines while the logs are not synced. Each node keeps a different prefix of the log.
+     * Checkpoints are always synced, so a node's checkpoint may be newer than the node's last remaining log entry.
      */
     private void cutThePower() {
         if (c.nodes.stream().anyMatch(SimNode::impaired)) {
@@ -232,7 +232,8 @@ final class SimFaults {
             long all = log.lastIndex() - log.baseIndex();
             long written = random.nextInt(3) == 0 ? all : random.nextLong(all + 1);
             node.disk.loseMemory(log.baseIndex() + written);
-            // Some nodes restart much later than others, and some restart before their operator has accepted the loss.
+            // Some nodes restart much later than others. Some nodes restart before the operator has allowed them to
+            // continue despite the lost entries.
             c.after(random.nextLong((random.nextInt(3) == 0 ? 4_000 : 60) * MILLI), () -> restart(node));
         }
         c.oracle.powerCut();
@@ -361,9 +362,14 @@ final class SimFaults {
     }
 
     /**
-     * Creates two leaders with different uncommitted configurations. The first leader is isolated and then changes the
-     * membership. The second leader proposes another change as soon as it is elected. The network then splits: the
-     * first leader and one other node form one side, and the remaining nodes form the other side.
+     * Creates two leaders with different uncommitted configurations, in three steps:
+     *
+     * <ul>
+     *   <li>The first leader is isolated, and then changes the membership.
+     *   <li>A second leader is elected, and immediately proposes a different change.
+     *   <li>The network splits. One side has the first leader and one other node, and the other side has the remaining
+     *       nodes.
+     * </ul>
      */
     private void competingLeaders() {
         for (SimNode node : c.nodes) {

@@ -3,9 +3,11 @@ package io.elastickv.embedded.internal.raft.core;
 import java.util.SplittableRandom;
 
 /**
- * Adds the conditions that matter for leader leases to a {@link SimCluster}. Each node's clock runs at its own rate,
- * and a host may deliver events before it reads the clock. This class has its own random generator, so that it does not
- * change the seeds that run without leader leases.
+ * Adds the conditions that matter for leader leases to a {@link SimCluster}. Each node's clock runs at a different
+ * rate. A node may also pass events to its Raft core before updating the core's time.
+ *
+ * <p>This class has a separate random generator, so that simulations without leader leases are not affected by its
+ * random choices.
  */
 final class SimLeases {
 
@@ -48,9 +50,9 @@ final class SimLeases {
     }
 
     /**
-     * Races a leader lease against a new election. The leader is isolated and may also be paused. The other nodes
-     * detect the failure at once, and may restart. While the lease may still be valid, they campaign, clients write to
-     * any new leader, and clients read from the old leader.
+     * Tries to elect a new leader while the old leader's lease may still be valid. The old leader is isolated and may
+     * also be paused. The other nodes detect the failure at once, may restart, and campaign. Meanwhile, clients write
+     * to any new leader and read from the old leader.
      *
      * @return whether a race was started
      */

@@ -4,13 +4,18 @@ import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
 import java.util.SplittableRandom;
 
 /**
- * A network with limited bandwidth and two connections between each pair of nodes, like the real transport. Each
- * connection delivers in order, and either connection can overtake the other. The bulk connection has a bounded queue,
- * which it shares with the traffic of other groups.
+ * A network with limited bandwidth. Like the real transport, the network has two connections between each pair of
+ * nodes: one for small messages, and a bulk connection for large messages.
+ *
+ * <p>Each connection delivers in order, but a message on one connection can overtake a message on the other. The bulk
+ * connection has a bounded queue, which also carries the traffic of other Raft groups.
  */
 final class SimLinks {
 
-    /** The transport moves an append to the bulk connection above this size, whether or not the core asks for it. */
+    /**
+     * The size above which the transport sends an append request over the connection for large messages (the bulk
+     * connection). The transport does so even if the Raft core did not ask for that connection.
+     */
     static final int MAX_SMALL_APPEND_BYTES = 400;
 
     private static final long MILLI = SimCluster.MILLI;

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** A host's copy of the Raft log. The entries follow a base, of which only the index and the term are known. */
+/**
+ * A node's copy of the Raft log. The stored entries follow the base, which is the last discarded entry. Only the index
+ * and the term of the base are known.
+ */
 final class SimLog {
 
     private long baseIndex;

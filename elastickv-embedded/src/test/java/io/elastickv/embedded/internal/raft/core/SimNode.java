@@ -132,8 +132,8 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // The stored commit index is usually optional. After a power cut of all nodes, the replica needs it to notice
-        // that the group has replaced committed entries.
+        // A restarted replica normally works without its stored commit index. After a power cut of all nodes, the
+        // replica needs that index to notice that the group has replaced entries that were committed.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,
@@ -156,7 +156,7 @@ final class SimNode {
                 cluster.random.split(),
                 cluster.mutation.rules());
         if (cluster.mutation.isNone() && place % 2 == 0) {
-            // Every third start stands for a node that cannot write checkpoints after a while.
+            // Every third start simulates a node that becomes unable to write checkpoints after a while.
             long liftedNanos = mine % 3 == 0 ? cluster.nowNanos + 500 * SimCluster.MILLI : Long.MAX_VALUE;
             core.limitReplays(() -> cluster.nowNanos < liftedNanos ? place : RaftCore.NO_REPLAY_LIMIT);
         }
@@ -175,8 +175,8 @@ final class SimNode {
     }
 
     /**
-     * Kills the process. A random prefix of the pending writes reaches the disk, and that prefix may end within a
-     * write.
+     * Kills the process. A random number of the oldest pending writes reach the disk, and the last of those may be
+     * incomplete.
      */
     void crash() {
         core = null;
@@ -262,8 +262,8 @@ final class SimNode {
     }
 
     /**
-     * Discards this replica's history after the group has replaced it. Sometimes the node crashes first, which leaves
-     * the disk unchanged.
+     * Discards this replica's log and state, because the group has continued with different entries. Sometimes the node
+     * crashes before discarding anything, which leaves the disk unchanged.
      */
     private void startOver(HistoryReplacedException e) {
         crash();
@@ -420,7 +420,8 @@ final class SimNode {
         List<Write> done = writing;
         done.forEach(this::persist);
         writing = List.of();
-        // The disk continues while the process is paused, so the core may be notified later.
+        // The disk keeps working while the process is paused. The Raft core then learns of the finished write only when
+        // the process resumes.
         cluster.whenRunning(this, () -> {
             if (ofIncarnation != incarnation) {
                 return;

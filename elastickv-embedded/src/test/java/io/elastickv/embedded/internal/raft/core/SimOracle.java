@@ -79,8 +79,8 @@ final class SimOracle {
     }
 
     /**
-     * Checks log matching: an index and a term identify one entry with one history. This also detects a leader that
-     * reuses an index and term.
+     * Checks Raft's log matching property: entries with the same index and term must be identical and have identical
+     * predecessors. The check also detects a leader that uses the same index and term twice.
      */
     void appended(String node, LogEntry entry, long previousTerm) {
         Placed placed = new Placed(entry, previousTerm);
@@ -128,8 +128,8 @@ final class SimOracle {
     }
 
     /**
-     * Records that all nodes lost their unsynced entries at once. Any committed entry may be gone, so the history is
-     * undecided until the next commit.
+     * Records that all nodes have lost their unsynced entries at once. Even committed entries may be gone. Which
+     * entries have survived becomes known only when the next entry is committed.
      */
     void powerCut() {
         powerCutTerm = leaders.keySet().stream().mapToLong(term -> term).max().orElse(0);
@@ -175,8 +175,8 @@ final class SimOracle {
     }
 
     /**
-     * Returns the configurations that may be in effect on a node that has an entry at {@code index}. These are the
-     * configuration committed at that index and all later configurations.
+     * Returns the membership configurations that a node may be using if its log reaches {@code index}. The result is
+     * the configuration that was committed at that index, and all later configurations.
      */
     Collection<Configuration> possible(long index) {
         Set<Configuration> all = new HashSet<>();
@@ -196,8 +196,8 @@ final class SimOracle {
     }
 
     /**
-     * Checks that a checkpoint has the committed term of its index. Its configuration must be the one committed at that
-     * index, or empty if the node knows no configuration.
+     * Checks that a checkpoint's term and configuration match the committed log at the checkpoint's index. The
+     * configuration may instead be empty if the node does not know any configuration.
      */
     void checkpoint(String node, long index, long term, Configuration configuration) {
         if (term <= powerCutTerm) {

@@ -24,8 +24,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the submitting thread writes a batch itself if the write is quick, and that the log's writer thread
- * writes all other batches.
+ * Checks which thread writes a batch to the log. If the write is quick, the submitting thread writes the batch itself.
+ * The log's writer thread writes all other batches.
  */
 @QuietLog
 class CommitHereTest {
@@ -78,7 +78,10 @@ class CommitHereTest {
         return Thread.currentThread().getName();
     }
 
-    /** Waits until the writer thread is idle. No other thread can write before that. */
+    /**
+     * Waits until the log's writer thread is idle. A submitting thread can write a batch itself only while the writer
+     * thread is idle.
+     */
     private static void awaitWriterAsleep() {
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
@@ -87,7 +90,7 @@ class CommitHereTest {
                                 thread.getName().equals(WRITER) && thread.getState() == Thread.State.WAITING));
     }
 
-    /** Submits the batch, waits until it is durable, and returns the name of the thread that wrote it. */
+    /** Submits the batch and waits until the batch is durable. Returns the name of the thread that wrote the batch. */
     private String writerOf(NodeLog log, RecordingCompletion notified, LogBatch batch) {
         awaitWriterAsleep();
         log.submitQuietly(batch);
@@ -339,8 +342,9 @@ class CommitHereTest {
     }
 
     /**
-     * In each iteration, all threads wait until their batches are durable before any thread submits again. A later
-     * submission therefore cannot hide a batch that was left unwritten.
+     * Checks that no batch is left unwritten when threads submit concurrently. In each iteration, all threads wait
+     * until their batches are durable before any thread submits again. Without that wait, a later submission could
+     * write a forgotten batch and hide the bug.
      */
     @Test
     void concurrentThreadsWriteOneAtATimeAndLeaveNoBatchUnwritten() throws Exception {
@@ -451,7 +455,10 @@ class CommitHereTest {
         }
     }
 
-    /** Spins for less time than a timer could wait, so that the threads interleave at arbitrary points. */
+    /**
+     * Busy-waits for a very short time, shorter than any timer could wait, so that the threads interleave at arbitrary
+     * points.
+     */
     private static void pause(int spins) {
         for (int i = 0; i < spins; i++) {
             Thread.onSpinWait();

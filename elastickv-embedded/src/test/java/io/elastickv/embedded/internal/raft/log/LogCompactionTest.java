@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Tests log bases, the removal of groups, and the freeing and recycling of segments. */
+/** Tests discarding the start of a group's log, removing groups, and freeing and reusing log segment files. */
 @QuietLog
 class LogCompactionTest {
 
@@ -284,8 +284,8 @@ class LogCompactionTest {
         NodeLog log = NodeLog.open(options(files));
         for (int round = 1; round <= 30; round++) {
             fill(log, model, 1, round * 4L);
-            // Entry sizes vary, so that old and new frames of a recycled file start at both equal and different
-            // offsets.
+            // Vary the entry sizes. In a reused segment file, some new frames then start at the same offset as an old
+            // frame, and others do not.
             write(
                     log,
                     model,
@@ -297,7 +297,8 @@ class LogCompactionTest {
             try (NodeLog again = NodeLog.open(options(left))) {
                 assertThat(model.difference(again)).isNull();
             }
-            // Tear the last frame at many offsets, and put stale segment contents behind the tear.
+            // Cut the last frame off at many different offsets, and fill the rest with stale contents of an earlier
+            // segment.
             Path last = files.files().stream()
                     .filter(file -> file.toString().endsWith(".wal"))
                     .reduce((a, b) -> b)
@@ -321,10 +322,11 @@ class LogCompactionTest {
     }
 
     /**
-     * All frames have the same layout. In the unwritten part of a torn frame, stale records therefore start at exactly
-     * the offsets of the missing records. The stale records come from an earlier use of the file or from an earlier
-     * torn frame. Each record is as long as the frame that marks the opening of the log, so the offsets also match
-     * after a restart.
+     * Checks that stale records cannot make a partly written (torn) log frame look complete. Stale records come from an
+     * earlier use of the file or from an earlier torn frame.
+     *
+     * <p>The test gives all frames the same layout, so stale records start exactly where the missing records belong.
+     * Each record is as long as the frame that the log writes on opening, so the offsets also match after a restart.
      */
     @Test
     void staleRecordsNeverCompleteATornFrame() {
@@ -450,7 +452,8 @@ class LogCompactionTest {
                 assertThat(names(left, ".spare").size()).isLessThanOrEqualTo(2);
             }
         }
-        // Before the compaction, the loss of any of these segments is corruption.
+        // Until the log has been compacted, all these segments are needed, so a missing segment must be reported as
+        // corruption.
         for (String name : freed) {
             FaultyFiles damaged = killed(before).remove(DIRECTORY.resolve(name));
             assertThatThrownBy(() -> NodeLog.open(options(damaged)))
@@ -518,7 +521,10 @@ class LogCompactionTest {
         return new LogEntry(index, 1, EntryKind.COMMAND, payload);
     }
 
-    /** The segment is freed and recycled after the reader has located its entries, but before the reader reads them. */
+    /**
+     * A reader first locates some entries in a log segment. Before the reader reads those entries, the segment is freed
+     * and reused.
+     */
     @Test
     void aReadWhoseSegmentWasRecycledReportsTheEntriesAsGone() {
         FaultyFiles files = new FaultyFiles();

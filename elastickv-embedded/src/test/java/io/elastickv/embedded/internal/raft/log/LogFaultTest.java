@@ -28,8 +28,8 @@ class LogFaultTest {
     private static final Path DIRECTORY = Path.of("log");
 
     /**
-     * The number of repetitions of the random tests, which a soak run raises. Each failure prints its seed, and the
-     * same seed reproduces the failure on a stepped log.
+     * The number of repetitions of the random tests; a soak run uses a higher number. Each failure prints its seed. The
+     * same seed reproduces the failure if the test drives the log step by step, without a writer thread.
      */
     private static final int ROUNDS = Integer.getInteger("log.rounds", 1);
 
@@ -70,7 +70,10 @@ class LogFaultTest {
             }
         }
 
-        /** Checks that the log matches the last acknowledged state or a later state, and continues from that state. */
+        /**
+         * Checks that the recovered log contains all acknowledged batches; later batches may be present too. The test
+         * then continues from the state that was found.
+         */
         void check(NodeLog log, String context) {
             List<String> differences = new ArrayList<>();
             for (int i = states.size() - 1; i >= acknowledged; i--) {
@@ -179,7 +182,7 @@ class LogFaultTest {
                     throw new AssertionError(context, e);
                 }
                 if (durability == Durability.FSYNC) {
-                    // The state that the restarted process exposed must survive the next power cut.
+                    // Whatever the log contained after the restart must also survive the next power cut.
                     files = files.afterPowerCut(Unsynced.LOST, random);
                     try (NodeLog log = NodeLog.open(options(files))) {
                         run.check(log, context);
@@ -233,7 +236,8 @@ class LogFaultTest {
                 rest.acknowledged = run.acknowledged;
                 try (NodeLog log = NodeLog.open(options(left))) {
                     rest.check(log, context);
-                    // The exposed state must be durable, even if the kernel dropped dirty pages after the failed sync.
+                    // Whatever the reopened log contains must be durable, even if the kernel dropped unwritten pages
+                    // after the failed sync.
                     lasts(left, rest, context);
                     rest.write(log, 5, random);
                     assertThat(rest.acknowledged).as(context).isEqualTo(rest.states.size() - 1);

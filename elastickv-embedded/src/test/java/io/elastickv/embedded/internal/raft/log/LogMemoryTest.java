@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@link Durability#MEMORY}. The log may lose entries, but must detect that possibility. It must never lose a
- * vote.
+ * Tests the log with {@link Durability#MEMORY}. In this mode, a crash may lose entries, but the log must detect that
+ * entries may have been lost. The log must never lose a vote.
  */
 @QuietLog
 class LogMemoryTest {
@@ -254,7 +254,8 @@ class LogMemoryTest {
         assertThat(log.group(3).memoryLost())
                 .as("the loss flag of a group that never stored anything")
                 .isFalse();
-        // The loss stays recorded after a kill, a clean close, a switch to fsync, and the freeing of its segment.
+        // The log must keep its record of the loss through each of these events: a kill, a clean close, a switch to
+        // fsync, and the freeing of the segment that holds the record.
         files = files.afterKill();
         log = NodeLog.open(options(files, "b"));
         assertThat(log.group(1).memoryLost()).isTrue();
@@ -324,7 +325,10 @@ class LogMemoryTest {
         }
     }
 
-    /** Recovery must not mistake corruption for the loss of unsynced data, because the log could then forget a vote. */
+    /**
+     * Recovery must not mistake a corrupt frame for unsynced data that a power cut lost. Recovery would then discard
+     * the frame, and the log could forget a vote.
+     */
     @Test
     void aFlippedBitNeverForgetsAVote() {
         FaultyFiles files = new FaultyFiles();

@@ -332,8 +332,14 @@ class LogRecoveryTest {
     }
 
     /**
-     * Returns whether recovery ignores a byte. Ignored bytes are in spare files, in the unused part of a header block,
-     * in the padding of a record, or after the last relevant frame.
+     * Returns whether recovery ignores a byte. Recovery ignores:
+     *
+     * <ul>
+     *   <li>spare files;
+     *   <li>the unused part of a header block;
+     *   <li>the padding of a record;
+     *   <li>the bytes after the last relevant frame.
+     * </ul>
      */
     private static boolean isUnused(Written written, Path file, int at) {
         if (!written.segments().contains(file) || (at >= 64 && at < HEADER)) {
@@ -504,7 +510,8 @@ class LogRecoveryTest {
 
     @Test
     void anOldFrameBehindTheCutIsNeverTakenForANewOne() {
-        // A long torn frame contains bytes that look like a valid frame header for their offset, but have another salt.
+        // A long, partly written frame contains bytes that look like a valid frame header at their offset. Only the
+        // salt of that false header is wrong.
         Written written = written(10, 3, 1 << 20);
         Frame last = written.lastFrame();
         byte[] content = Arrays.copyOf(written.files.content(FIRST), last.end + 4096);

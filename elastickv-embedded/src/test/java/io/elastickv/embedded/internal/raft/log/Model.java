@@ -159,8 +159,8 @@ final class Model {
     }
 
     /**
-     * Returns a random step that is valid for this model. It contains bases and removals only if {@code compacting} is
-     * true.
+     * Returns a random list of changes that is valid for this model. Only if {@code compacting} is true may the changes
+     * discard the start of a log or remove a group.
      */
     Step randomStep(Random random, int groupCount, int maxPayload, boolean compacting) {
         Model scratch = copy();

@@ -18,9 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Compares the log with a plain loop that appends 100-byte records and calls fdatasync after every 1, 16, 64 or 256
- * records. One thread keeps the same number of records in flight in the log, spread over 8 Raft groups. The thread
- * submits the records in two ways:
+ * Compares the log's throughput with a plain loop. The loop appends 100-byte records, and calls fdatasync after every N
+ * records, where N is 1, 16, 64 or 256.
+ *
+ * <p>For the log, one thread keeps N records in flight, spread over 8 Raft groups. The thread submits the records in
+ * two ways:
  *
  * <ul>
  *   <li>"batches": all records form one batch, as in a Raft group under load. The log and the plain loop then sync the
@@ -29,9 +31,9 @@ import java.util.stream.Stream;
  *       then group the records itself, and each sync covers the records that are waiting.
  * </ul>
  *
- * <p>The benchmark also advances the log bases, so that segments are freed and recycled as in a node. The log and the
- * plain loop alternate every quarter of a second, so that other load on the machine affects both equally. The reported
- * ratio is the median over these turns.
+ * <p>The benchmark also discards old entries, so that log segments are freed and reused as in a real node. The log and
+ * the plain loop take turns of a quarter of a second, so that other load on the machine affects both equally. The
+ * reported ratio of their speeds is the median over these turns.
  *
  * <p>This is a program, not a test, and runs for about a minute. The arguments are the working directory and the number
  * of turns for each size (20 by default).
@@ -164,7 +166,7 @@ final class NodeLogBenchmark {
         long cpu = cpuNanos();
         long start = System.nanoTime();
         while (System.nanoTime() - start < nanos) {
-            // Refill the whole free window at once, as an event loop does.
+            // Submit as many records as the in-flight limit allows at once, as an event loop does.
             window.acquire();
             int free = 1 + window.drainPermits();
             for (int i = 0; i < free; i++) {

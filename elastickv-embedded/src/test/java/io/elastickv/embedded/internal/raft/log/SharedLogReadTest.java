@@ -20,11 +20,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that reading one group's entries costs only those entries, however many groups share the log. */
+/**
+ * Tests that reading one Raft group's entries from the shared log reads only those entries, regardless of how many
+ * other groups share the log.
+ */
 @QuietLog
 class SharedLogReadTest {
 
-    /** Small segments make the pages of locations small, so that this many entries need the temporary file. */
+    /**
+     * Enough entries that the log's index of entry locations overflows into its temporary file. The test's small
+     * segments make the pages of that index small.
+     */
     private static final int MANY_ENTRIES = 40_000;
 
     private static final int SMALL_SEGMENT_BYTES = 16 << 10;

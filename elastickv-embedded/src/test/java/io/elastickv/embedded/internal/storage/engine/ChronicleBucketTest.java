@@ -17,8 +17,8 @@ class ChronicleBucketTest {
     }
 
     /**
-     * A bare Chronicle Map loses entries under this workload, which exceeds the map's capacity and then repeatedly
-     * replaces every value with a larger one.
+     * This workload exceeds the map's capacity, and then repeatedly replaces every value with a larger value. A plain
+     * Chronicle Map loses entries under this workload, but the bucket must not.
      */
     @Test
     void growingOverwritesFarBeyondTheCapacityLoseNothing() {

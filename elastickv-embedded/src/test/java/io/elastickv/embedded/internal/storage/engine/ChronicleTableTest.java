@@ -64,7 +64,8 @@ class ChronicleTableTest {
 
     @Test
     void overwritesOfEqualLengthMixWithOtherWrites() {
-        // Most writes keep the length, so each kind of write follows an overwrite in place, also during a resize.
+        // Most writes keep the value's length, so they overwrite the value in place. Every other kind of write is
+        // therefore tested directly after such an overwrite, also during a resize.
         for (int i = 0; i < 60_000; i++) {
             int key = random.nextInt(1 + i / 10);
             write(key, random.nextInt(10) == 0 ? random.nextInt(3) * 50 : key % 3 * 50);

@@ -25,7 +25,10 @@ class KeyTreeTest {
     private final NavigableSet<byte[]> model = new TreeSet<>(Arrays::compareUnsigned);
     private long pageBytes;
 
-    /** Long paddings give records whose lengths need two or three bytes, and leaves that are divided by size. */
+    /**
+     * Long key paddings cover two cases: records whose length fields need two or three bytes, and leaves that are
+     * divided because of their size in bytes.
+     */
     @ParameterizedTest
     @CsvSource({
         "HEAP, 1, 4, 0, 20000",

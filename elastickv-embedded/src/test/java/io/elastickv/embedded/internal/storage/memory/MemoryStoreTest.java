@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The memory use of the in-memory store, and its behavior when other threads use it concurrently. */
+/**
+ * Tests how much memory the in-memory store uses, and how the store behaves when several threads use it concurrently.
+ */
 class MemoryStoreTest {
 
     private static final int LAST_SLOT = KeySlot.COUNT - 1;

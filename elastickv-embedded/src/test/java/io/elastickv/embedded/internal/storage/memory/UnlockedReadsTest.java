@@ -38,8 +38,9 @@ class UnlockedReadsTest {
     }
 
     /**
-     * Returns a store that contains {@link #KEY}. The next read of the slot's bucket runs {@code before}, looks up the
-     * key, and runs {@code after}. The two actions stand for an apply thread that overtakes the reader.
+     * Returns a store that contains {@link #KEY}, and that simulates a writer running during the next read. When the
+     * next read reaches the slot's bucket, the bucket runs {@code before}, looks up the key, and runs {@code after}.
+     * The two actions play the role of the writer.
      */
     private static MemoryStore storeWithOvertakenRead(Consumer<MemoryStore> before, Consumer<MemoryStore> after) {
         MemoryStore store = newStore();
@@ -143,7 +144,10 @@ class UnlockedReadsTest {
         }
     }
 
-    /** Clearing a store that was split replaces its table with a smaller table, which has no room for the slot. */
+    /**
+     * A read overlaps with a split that moves the read's slot away, followed by a clear. The clear replaces the store's
+     * slot table with a smaller table that no longer includes the slot.
+     */
     @Test
     void aReadThatOverlapsWithASplitAndAClearReportsThatTheSlotHasMoved() {
         for (int round = 0; round < 300; round++) {
