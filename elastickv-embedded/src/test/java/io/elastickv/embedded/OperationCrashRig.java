@@ -368,8 +368,8 @@ final class OperationCrashRig implements AutoCloseable {
             } catch (InvalidRequestException e) {
                 return false;
             } catch (ElastickvException e) {
-                // If the operation has started, it continues despite this failure. Whether it started or not, the test
-                // checks the result at the end.
+                // An operation that has already started continues despite this failure. In any case, the test checks
+                // the result at the end.
             }
             return true;
         });

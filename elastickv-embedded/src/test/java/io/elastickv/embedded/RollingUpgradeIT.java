@@ -42,8 +42,8 @@ final class RollingUpgradeIT {
         String next = buildNextVersion().toString();
         try (ProcessCluster cluster = new ProcessCluster(directory, "128m", settings)) {
             ClusterAdmin admin = cluster.client().admin();
-            // A new cluster serves requests before it has activated its initial cluster version. Wait for that
-            // activation first, because holdUpgrade() would block it.
+            // A new cluster serves requests even before its initial cluster version is active. Wait until that version
+            // is active, because holdUpgrade() would block the activation.
             await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == NEXT - 1);
             admin.holdUpgrade(PATIENCE);
             try (SteadyLoad load = new SteadyLoad(cluster.client())) {

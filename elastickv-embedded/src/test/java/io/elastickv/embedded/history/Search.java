@@ -29,16 +29,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>An operation that changes nothing, and whose result matches the current value, can take effect immediately.
- *   <li>An operation with an unknown outcome may never take effect, so the search applies it only when an in-flight
- *       operation depends on it. Suppose that two configurations differ only in the unknown operations that they have
- *       applied. If configuration A has applied a subset of those that B has applied, A can do everything that B can.
+ *   <li>An operation with an unknown outcome need not take effect at all. The search therefore applies such an
+ *       operation only when an in-flight operation depends on it. If two configurations are equal except that the first
+ *       has applied only a subset of the second's unknown operations, the second is redundant. The first can still
+ *       apply the missing operations later.
  * </ul>
  */
 final class Search {
 
     /**
-     * A possible state of the register. In the bit sets, each bit stands for one in-flight operation, identified by its
-     * position in the table of in-flight operations.
+     * A possible state of the register. Each bit in the two bit sets stands for one in-flight operation.
      */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 

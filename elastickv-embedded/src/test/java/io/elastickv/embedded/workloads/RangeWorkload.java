@@ -58,7 +58,7 @@ public final class RangeWorkload extends Workload {
     @Override
     long check(ElastickvNode node) {
         List<String> booked = node.store().withTimeout(Duration.ofSeconds(30)).transact(tx -> booked(tx, seats(node)));
-        // Two transactions that both saw all seats booked would cancel two bookings.
+        // Only a bug leaves fewer bookings: two transactions both saw all seats booked, and each cancelled a booking.
         expect(committed.get() < SEATS || booked.size() >= SEATS - 1, "too many bookings were cancelled: " + booked);
         return committed.get();
     }

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class ClientFixture implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(5);
-    /** By the logs of all shards. */
+    /** The time at which sessions are opened, according to the log of every shard. */
     static final long OPENED_MILLIS = 1_700_000_000_000L;
 
-    /** What the client sent, until the test answers it. */
+    /** A request that the client has sent and that the test has not answered yet. */
     final class Sent {
         final String peer;
         final int method;
@@ -176,7 +176,7 @@ final class ClientFixture implements AutoCloseable {
         return told;
     }
 
-    /** What was sent last and is not taken yet. */
+    /** Removes and returns the oldest sent request that the test has not taken yet. */
     Sent take() {
         assertThat(sent).as("waiting for an answer").isNotEmpty();
         return sent.remove(0);
@@ -201,7 +201,7 @@ final class ClientFixture implements AutoCloseable {
         open.result(new CommandResult.SessionOpened(id, OPENED_MILLIS));
     }
 
-    /** Opens a session by a write that succeeds. */
+    /** Opens a session by performing a successful write. */
     void withSession(long id) {
         Told<CommandResult> first = write("first");
         openSession(id);

@@ -71,7 +71,7 @@ class ExactlyOnceTest {
                 notApplied += run.notApplied;
             }
         }
-        // The test is only worth something if all of them happen.
+        // The test is meaningful only if each of the three outcomes occurs often.
         assertThat(successes).as("seed %d", first).isGreaterThan(1000);
         assertThat(unknown).as("seed %d", first).isGreaterThan(100);
         assertThat(notApplied).as("seed %d", first).isGreaterThan(100);
@@ -89,7 +89,7 @@ class ExactlyOnceTest {
         private final ShardStateMachine machine =
                 ShardStateMachine.create(1, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, StorageOptions.DEFAULTS);
         private final List<Sent> onTheWay = new ArrayList<>();
-        /** Requests that the client gave up, but the network did not. */
+        /** Requests that the client has abandoned, but that the network may still deliver. */
         private final List<byte[]> stray = new ArrayList<>();
 
         private final Map<String, Told<CommandResult>> writes = new HashMap<>();

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The token buckets of hot keys, in virtual time. */
+/** Tests the token buckets that throttle hot keys, in virtual time. */
 final class KeyReliefTest {
 
     private static final long SECOND = 1_000_000_000L;

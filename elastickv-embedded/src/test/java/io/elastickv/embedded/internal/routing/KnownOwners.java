@@ -19,12 +19,12 @@ public final class KnownOwners {
     private final RouteBook book = new RouteBook();
     private @Nullable RouteTable table;
 
-    /** With claims that have every slot. */
+    /** Creates an instance from initial ownership claims, which must cover every slot. */
     public KnownOwners(Collection<Claim> first) {
         book.learn(first);
     }
 
-    /** Takes claims. */
+    /** Records the given ownership claims. */
     public void learn(Collection<Claim> claims) {
         List<Claim> news = claims.stream().filter(this::isNews).toList();
         if (!news.isEmpty() && book.learn(news)) {
@@ -49,12 +49,12 @@ public final class KnownOwners {
         return known;
     }
 
-    /** The shard that owns {@code slot}. */
+    /** Returns the shard that owns {@code slot}. */
     public int owner(int slot) {
         return table().ofSlot(slot).id();
     }
 
-    /** What others are told about {@code slot}. */
+    /** Returns the ownership claim for {@code slot} that this node passes on to others. */
     public Claim claim(int slot) {
         return table().runOf(slot).claim();
     }

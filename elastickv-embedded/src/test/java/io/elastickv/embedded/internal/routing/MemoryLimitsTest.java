@@ -12,7 +12,7 @@ class MemoryLimitsTest {
     void allThatIsHeldFitsIntoTheHeap() {
         for (long heap = 96 * MIB; heap <= 64L << 30; heap += heap / 3) {
             MemoryLimits limits = MemoryLimits.of(heap);
-            // Two peers, and a leader's log and messages beside them.
+            // The sum includes the send buffers for two peers, and a leader's log and messages.
             long held = limits.pendingBytes()
                     + limits.forwardedBytes()
                     + 2 * limits.sendingBytes()

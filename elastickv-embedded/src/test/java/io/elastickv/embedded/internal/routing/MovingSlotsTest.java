@@ -71,7 +71,7 @@ class MovingSlotsTest {
                 run.go();
             }
         }
-        // The test is only worth something if all of them happen.
+        // The test is meaningful only if each of the three outcomes occurs often.
         assertThat(successes).as("seed %d", first).isGreaterThan(20 * ROUNDS);
         assertThat(unknown).as("seed %d", first).isGreaterThan(ROUNDS);
         assertThat(notApplied).as("seed %d", first).isGreaterThan(ROUNDS / 4);
@@ -173,7 +173,7 @@ class MovingSlotsTest {
             world.manual.run();
         }
 
-        /** What was acknowledged is there for all reads that begin then. */
+        /** Starts a read, which must see every write that was acknowledged before the read began. */
         private void read(Router router, String key) {
             Told<QueryResult> told = new Told<>();
             reads.put(key, told);

@@ -22,7 +22,7 @@ class RefusedWritesTest {
 
     private static final CommandResult ONE = new CommandResult.Incremented(1);
     private static final Duration MINUTE = Duration.ofMinutes(1);
-    /** More than a session may have under way. */
+    /** More writes than one session may have in flight. */
     private static final int MANY = 20_000;
 
     private final ClientFixture node = new ClientFixture(100_000);

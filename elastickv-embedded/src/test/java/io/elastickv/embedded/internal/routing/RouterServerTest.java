@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What a node answers to operations that others forward to it. */
+/** Tests how a node answers the operations that other nodes forward to it. */
 @Timeout(60)
 class RouterServerTest {
 
@@ -69,7 +69,7 @@ class RouterServerTest {
         LOGGER.setLevel(null);
     }
 
-    /** Keeps the first answer, as the network does. */
+    /** A responder that keeps only the first answer, as the real transport does. */
     private static final class Answer implements Responder {
         final CompletableFuture<byte[]> bytes = new CompletableFuture<>();
 

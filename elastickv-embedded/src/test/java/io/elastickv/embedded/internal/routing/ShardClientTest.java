@@ -220,7 +220,7 @@ class ShardClientTest {
         node.assertAllReleased();
     }
 
-    // ---- where to
+    // ---- choosing the target node
 
     @Test
     void withoutAKnownLeaderTheReplicasAreAskedInTurn() {
@@ -422,7 +422,7 @@ class ShardClientTest {
         assertThat(node.sent).isEmpty();
     }
 
-    // ---- how it ends
+    // ---- outcomes
 
     @Test
     void aWriteThatWasNeverHandedOnIsNotApplied() {
@@ -578,7 +578,7 @@ class ShardClientTest {
         List<Sent> again = new ArrayList<>(node.sent);
         node.sent.clear();
         assertThat(again).hasSize(2);
-        // Well-formed outside, nonsense inside.
+        // The response's envelope is well-formed, but its body is invalid.
         again.forEach(sent -> sent.respond(RouterProtocol.response(Status.OK, 0, null, new byte[] {1, 99, 99})));
         node.manual.advance(Duration.ofMillis(100));
         assertThat(node.sent).as("asked again, soon").hasSize(2);
@@ -627,7 +627,7 @@ class ShardClientTest {
         node.assertAllReleased();
     }
 
-    // ---- keys that die while they are read
+    // ---- keys that expire while they are read
 
     @Test
     void aReadThatMeetsADyingKeyHasItsDeathRecordedFirst() {
@@ -658,7 +658,7 @@ class ShardClientTest {
         node.assertAllReleased();
     }
 
-    /** Such as a large answer for which there is no memory. */
+    /** A result cannot be delivered if, for example, there is no memory for a large answer. */
     @Test
     void aResultThatCannotBeHandedOverIsAFailure() {
         leaderIs(1, "n2");
@@ -674,7 +674,7 @@ class ShardClientTest {
         node.assertAllReleased();
     }
 
-    // ---- relieved keys
+    // ---- hot keys
 
     @Test
     void theReplicasShareTheLinearizableReadsOfARelievedKey() {
@@ -723,7 +723,7 @@ class ShardClientTest {
         assertThat(told.result()).isEqualTo(NOTHING);
     }
 
-    // ---- how soon
+    // ---- retry delays
 
     @Test
     void theFirstRetryComesWithinTwoMilliseconds() {

@@ -45,7 +45,7 @@ final class ShardWorld implements AutoCloseable {
 
     static final List<String> STORES = List.of("s1", "s2", "s3");
 
-    /** A shard: what its replicas agree on. */
+    /** The state of a shard, on which all its replicas agree. */
     final class Shard {
         final int id;
         final ShardStateMachine machine;
@@ -56,10 +56,12 @@ final class ShardWorld implements AutoCloseable {
         String leader;
         long term = 1;
         /**
-         * What everybody knows who has applied its splits, and so does not say before that they own what they do not.
+         * The ownership claims that resulted from this shard's splits. A node that has applied the splits knows these
+         * claims. The simulation therefore gives a node these claims before the node answers that a slot belongs to
+         * another shard.
          */
         final List<Claim> splits = new ArrayList<>();
-        /** Nobody serves it before. */
+        /** The time before which no node serves this shard. */
         long readyNanos;
 
         Shard(int id, ShardStateMachine machine, long index, long epoch, int first, int last) {
@@ -82,15 +84,15 @@ final class ShardWorld implements AutoCloseable {
     final Random random;
     final ManualLoop manual = new ManualLoop(null);
     final TreeMap<Integer, Shard> shards = new TreeMap<>();
-    /** What each node with replicas knows of who owns what. */
+    /** For each node with replicas, the slot owners that the node knows. */
     private final Map<String, RouteBook> books = new HashMap<>();
 
     final List<Router> routers = new ArrayList<>();
-    /** Requests and answers get lost, late, and refused. */
+    /** Whether requests and answers are lost, delayed and refused. */
     boolean faults;
-    /** How long messages take at most. */
+    /** The maximum delay of a message. */
     int delayMicros = 3000;
-    /** Told of every request before it is served. */
+    /** Called for every request before the request is served. */
     BiConsumer<String, Request> watch = (node, request) -> {};
 
     private final PriorityQueue<Event> events =
@@ -158,7 +160,7 @@ final class ShardWorld implements AutoCloseable {
         }
     }
 
-    /** Sessions expire. */
+    /** Advances the wall clock far enough that the sessions expire. */
     void leap() {
         hasLeapt = true;
         millis += 3_700_000;
@@ -179,7 +181,10 @@ final class ShardWorld implements AutoCloseable {
         throw new AssertionError("nobody owns slot " + slot);
     }
 
-    /** Splits the shard that owns {@code slot} before it; it is not the first one. */
+    /**
+     * Splits the shard that owns {@code slot}, so that the new shard starts at {@code slot}. The slot must not be the
+     * shard's first slot.
+     */
     void split(int slot) {
         Shard parent = ownerOf(slot);
         int id = nextShard++;
@@ -209,7 +214,7 @@ final class ShardWorld implements AutoCloseable {
         shards.put(right.id, right);
     }
 
-    /** Splits a shard somewhere. */
+    /** Splits a shard at a random slot. */
     void splitSomewhere() {
         int slot = 1 + random.nextInt(KeySlot.COUNT - 1);
         if (ownerOf(slot).first < slot) {
@@ -224,7 +229,7 @@ final class ShardWorld implements AutoCloseable {
         shard.term++;
     }
 
-    /** Some node hears of some claims, new or old, all of them or not. */
+    /** Tells one random node about a random subset of all slot ownership claims so far, including outdated claims. */
     void spread() {
         List<Claim> told = new ArrayList<>();
         for (Claim claim : history) {
@@ -241,7 +246,7 @@ final class ShardWorld implements AutoCloseable {
         }
     }
 
-    /** Everybody hears of everything. */
+    /** Tells every node about all slot ownership claims. */
     void spreadAll() {
         books.values().forEach(book -> book.learn(history));
         routers.forEach(router -> router.learn(history));
@@ -334,7 +339,7 @@ final class ShardWorld implements AutoCloseable {
         return RouterProtocol.response(Status.OK, 0, null, ResultCodec.encode(result));
     }
 
-    /** What {@code node} knows of the owner of {@code slot}, which may be nothing new. */
+    /** Encodes the owner of {@code slot} as known to {@code node}. The node's information may be outdated. */
     private byte[] claims(String node, int slot) {
         if (slot == RouterProtocol.NO_SLOT) {
             return RouterProtocol.NO_BODY;

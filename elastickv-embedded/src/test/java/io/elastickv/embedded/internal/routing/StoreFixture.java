@@ -62,7 +62,7 @@ final class StoreFixture implements AutoCloseable {
     });
     private final List<ShardStateMachine> machines = new ArrayList<>();
 
-    /** The other nodes, whom most tests do without. */
+    /** Handles calls to other nodes. Most tests make no such calls. */
     volatile Attempts.Calls others = (peer, method, payload, timeoutNanos, callback) -> {
         throw new AssertionError("called " + peer);
     };
@@ -85,14 +85,14 @@ final class StoreFixture implements AutoCloseable {
                 plain, new Coordinators(clock::wallMillis), ForkJoinPool.commonPool(), ForkJoinPool.commonPool()));
     }
 
-    /** Registers the shards with the router, and tells the router that all cluster members run the current version. */
+    /** Registers the shards with the router, and tells the router that cluster version 2 is active. */
     StoreFixture open() {
         openWithOlderMembers();
         router.activated(ClusterVersion.SECOND);
         return this;
     }
 
-    /** Gives the router its shards. */
+    /** Registers the shards with the router, without activating cluster version 2. */
     void openWithOlderMembers() {
         List<Claim> claims = new ArrayList<>();
         List<ReplicaGroup> groups = new ArrayList<>();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ElastickvException;
 
-/** A completion callback that records the outcome it receives, and requires that it is called only once. */
+/** A completion callback for tests. The callback records the outcome, and must be called only once. */
 public class Told<T> implements Completion<T> {
 
     private int times;

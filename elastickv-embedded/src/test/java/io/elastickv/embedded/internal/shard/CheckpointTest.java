@@ -146,8 +146,8 @@ class CheckpointTest {
             CheckpointManifest second = write(shard, directory);
             assertThat(numbersOfBuckets(second)).hasSize(8);
             assertThat(common(first, second)).isEqualTo(7);
-            // A checkpoint written after a restart can also reuse existing files. The condition is that the replica has
-            // verified those files and loaded its state from them.
+            // Checkpoint files can also be reused after a restart, once the replica has verified the files and loaded
+            // its state from the files.
             CheckpointDirectory reopened = CheckpointFixture.open(files.afterKill());
             try (ShardFixture loaded = load(reopened, reopened.manifests().get(0), StorageEngine.OFF_HEAP)) {
                 loaded.apply(new Command.Expire(b("k2"), new ExpiryChange.After(5_000), ExpiryRule.ALWAYS));
@@ -267,7 +267,8 @@ class CheckpointTest {
                         shard.apply(new Command.Delete(b("{same}" + i), Precondition.ALWAYS, false));
                     }
                 }
-                // Off-heap storage leaves the old values in place, so only a small part of their size counts.
+                // With off-heap storage, the snapshot keeps the old values off the heap, so only an eighth of their
+                // size counts.
                 int share = engine == StorageEngine.HEAP ? 1 : 8;
                 assertThat(capture.heldBytes()).isBetween((16L << 20) / share, (20L << 20) / share);
                 while (write.step()) {
@@ -426,8 +427,8 @@ class CheckpointTest {
                 assertThat(loaded.apply(session, 9, 2, new Command.Increment(b("n"), 5)))
                         .isEqualTo(added);
                 assertThat(loaded.get("n")).isEqualTo("5");
-                // A sequence number in the gap is new, a number below the floor is forgotten, and a session that was
-                // never opened is unknown.
+                // Three cases follow. A sequence number that was skipped earlier counts as new. The result for an
+                // already acknowledged number has been forgotten. A session that was never opened is unknown.
                 assertThat(loaded.apply(session, 5, 2, new Command.Increment(b("n"), 1)))
                         .isEqualTo(new CommandResult.Incremented(6));
                 assertThat(loaded.apply(session, 1, 0, new Command.Increment(b("n"), 1)))

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** Tests, in virtual time, what the load meter counts, how it computes averages, and how a split divides the counts. */
+/**
+ * Tests the load meter in virtual time. The tests cover the counting of operations, the moving averages, and the
+ * division of the counts in a shard split.
+ */
 final class LoadMeterTest {
 
     private static final long SECOND = 1_000_000_000L;

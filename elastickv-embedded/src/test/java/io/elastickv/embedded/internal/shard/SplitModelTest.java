@@ -113,7 +113,8 @@ class SplitModelTest {
             try {
                 more = one.write().step();
             } catch (CaptureFailedException deleted) {
-                // The expected contents are gone, because a separate thread frees merged shards.
+                // The snapshot failed because its shard was merged away, and a separate thread has freed the shard's
+                // entries.
                 writing.remove(one.shard());
                 one.write().abandon();
                 one.capture().close();

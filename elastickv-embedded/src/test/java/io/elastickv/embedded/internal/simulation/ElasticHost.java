@@ -311,7 +311,8 @@ final class ElasticHost implements NodeStack.Host {
 
             @Override
             void silence() {
-                // The command has no session, so a retry could apply it twice.
+                // Report an unknown outcome instead of retrying. The command has no session, so a retry could apply it
+                // twice.
                 end(() -> completion.failure(new OutcomeUnknownException("the catalog did not respond")));
             }
         }.attempt(null);

@@ -13,9 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes ephemeral entries, closes some of them, and replaces others with ordinary values. In the end, all ordinary
- * values must exist. An ephemeral entry must exist only if it is still open and its process is alive, and must exist in
- * that case.
+ * Writes ephemeral entries, closes some of them, and replaces others with ordinary values. In the end, the store must
+ * contain exactly two kinds of entries: the ordinary values, and the ephemeral entries that a living process still has
+ * open.
  */
 final class EphemeralWorkload extends Workload {
 

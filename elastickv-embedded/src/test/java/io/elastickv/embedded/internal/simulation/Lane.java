@@ -45,8 +45,8 @@ final class Lane {
     private @Nullable Session session;
     private long sequence;
     /**
-     * The group in which the session was opened. {@code ackedBelow} keeps the session's acknowledged sequence number
-     * from the time when the operation moved to another group.
+     * The Raft group in which the operation's session was opened. If the operation is redirected to another group,
+     * {@code ackedBelow} keeps the session's acknowledged sequence number as of that moment.
      */
     private int home;
 
@@ -65,7 +65,10 @@ final class Lane {
      * The log's time is the largest timestamp of the applied commands.
      */
     private long timeNeeded;
-    /** The log time that was reached for the current read, or 0. A range read keeps this time when it is repeated. */
+    /**
+     * The log time that the shard is known to have reached for the current read, or 0. When a range read is repeated,
+     * this value is kept.
+     */
     private long timeReached;
 
     Lane(Simulation simulation, Client client, int process, int onlyNode, SplittableRandom random) {

@@ -138,7 +138,10 @@ enum PlantedServiceBug {
         this.mutation = mutation;
     }
 
-    /** Replaces the matching requirements with requirements that are always met, so that their keys stay locked. */
+    /**
+     * Disables the preconditions of a batch that match {@code ignored}. Each is replaced with a precondition that
+     * always holds instead of being removed, so that its key is still locked.
+     */
     private static Command.AtomicBatch without(Command.AtomicBatch batch, Predicate<Command.Requirement> ignored) {
         return new Command.AtomicBatch(
                 batch.requirements().stream()

@@ -90,6 +90,6 @@ final class ProcessScheduler implements Scheduler {
 
     @Override
     public void close() {
-        // A simulated process ends right after its router has shut down, so its timers have no further effect.
+        // A simulated process ends right after the router has shut down, so any remaining timers have no effect.
     }
 }

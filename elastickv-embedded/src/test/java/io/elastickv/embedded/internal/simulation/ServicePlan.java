@@ -36,8 +36,8 @@ final class ServicePlan {
     final int burstCalls;
 
     /**
-     * Whether transaction bodies that the library runs on its own threads may block. If false, each such body uses only
-     * the keys that were declared for it. The body then never blocks, so the simulation can run it without a thread,
+     * Whether a transaction body (the caller's code) may block when the library runs it on a library thread. If false,
+     * each body uses only its declared keys and never blocks. The simulation can then run the bodies without threads,
      * which is faster.
      */
     final boolean blockingBodies;

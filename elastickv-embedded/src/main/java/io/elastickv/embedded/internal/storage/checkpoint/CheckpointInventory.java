@@ -50,8 +50,8 @@ final class CheckpointInventory {
      * The numbers of the data files that a new checkpoint may reuse. A file qualifies if this process wrote the file
      * from the replica's state, or loaded the replica's state from the file.
      *
-     * <p>Other data files must not be reused, even if they are intact. They may divide a watch's history into different
-     * blocks (ADR 0046), which would not match the rest of the new checkpoint.
+     * <p>A new checkpoint must not reuse any other data file, even an intact file. Such a file may divide a watch's
+     * history into different blocks (ADR 0046), and would then not match the rest of the new checkpoint.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 

@@ -151,9 +151,10 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // The previous record is less than the search key, and their first "matched" bytes are equal. If this
-            // record shares more than "matched" bytes with the previous record, this record is also less than the
-            // search key. If it shares fewer bytes, it is greater than the search key.
+            // The first "matched" bytes of the previous record equal the search key, and that record is less than the
+            // search key. Compare "shared", the length of the prefix that this record shares with the previous record.
+            // If shared > matched, this record is also less than the search key. If shared < matched, this record is
+            // greater.
             if (shared > matched) {
                 continue;
             }
@@ -204,8 +205,8 @@ final class KeyPage {
             page.set(bytes, removedStart, removedStart);
             return;
         }
-        // The next record omits the prefix that it shares with the removed key. If its new predecessor lacks some of
-        // those bytes, the next record must now store them itself.
+        // The next record omits a prefix that was taken from the removed key. The next record must now store the part
+        // of that prefix that its new predecessor does not have.
         readRecord(end);
         int newShared = Math.min(shared, removedShared);
         int inherited = shared - newShared;

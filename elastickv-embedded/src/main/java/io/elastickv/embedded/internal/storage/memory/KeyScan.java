@@ -63,8 +63,8 @@ final class KeyScan {
             return from;
         }
         int endHash = (int) Math.min(ScanIndex.END, endOrder - ScanPosition.order(slot.number, 0));
-        // Each read of a small slot sorts all its keys. The more keys the scan has skipped, the more keys it reads at
-        // once, so that it does not sort the slot again for each skipped key.
+        // Each read of a small slot sorts all keys of the slot. To avoid sorting again for each skipped key, read at
+        // least as many keys as the scan has skipped so far.
         int wanted = limit - found.size();
         ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
         long nowMillis = slot.logTimeMillis();

@@ -218,8 +218,8 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * After all nodes have lost their last log entries, a node wrongly assumes that the entries it knew as
-         * committed still match the leader's log.
+         * All nodes have lost their last log entries, so the leader may have replaced committed entries. A node wrongly
+         * assumes that its committed entries still match the leader's log.
          */
         COMMITTED_TAKEN_FOR_AGREED(new SimMutation(SimCluster.Profile.POWER_CUTS, new Rules() {
             @Override

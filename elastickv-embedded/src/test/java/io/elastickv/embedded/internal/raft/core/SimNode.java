@@ -89,7 +89,10 @@ final class SimNode {
         return c;
     }
 
-    /** Returns whether the replica has lost its state or the end of its log, and therefore cannot lead. */
+    /**
+     * Returns whether the replica is unable to lead because of data loss. The lost data is either the replica's state
+     * or the last log entries.
+     */
     boolean impaired() {
         return disk.memoryLost() || (core == null ? losesState(disk.checkpoints) : core.stateLost());
     }

@@ -148,7 +148,7 @@ class MemoryStoreTest {
         long shared = upper.offHeapBytes();
         long size = upper.size();
         both.close();
-        // The first pass removes the entries, and the second pass shrinks the table.
+        // Run the background work twice: the first run removes the entries, and the second run shrinks the table.
         finishUpkeep(upper);
         finishUpkeep(upper);
         assertThat(upper.offHeapBytes()).isLessThan(shared);
