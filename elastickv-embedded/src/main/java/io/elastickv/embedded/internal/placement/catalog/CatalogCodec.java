@@ -178,10 +178,12 @@ final class CatalogCodec {
     }
 
     /**
-     * Encodes the settings as a catalog record. The format depends on the cluster version, the number that identifies
-     * which features all nodes support. At version {@link ClusterVersion#FIRST}, the original format is used, so that
-     * nodes of the first release can read it. At later versions, a newer format is used that also stores the cluster
-     * version.
+     * Encodes the settings as a catalog record. The format depends on the cluster version, a number that identifies the
+     * features that all nodes support.
+     *
+     * <p>At cluster version {@link ClusterVersion#FIRST}, this method writes the original format, so that nodes of the
+     * first release can read the record. At later cluster versions, this method writes a newer format, which also
+     * stores the cluster version.
      */
     static byte[] encode(CatalogSettings settings) {
         boolean first = settings.version() == ClusterVersion.FIRST;

@@ -32,8 +32,9 @@ public final class CatalogEdit {
     }
 
     /**
-     * Returns the record of a shard or of the catalog's own group, including the changes made so far, or null if the
-     * group does not exist.
+     * Returns the record of the Raft group with this id, or null if the group does not exist. The group can be a shard
+     * or the group that stores the cluster's metadata. The record includes the changes that this builder has collected
+     * so far.
      */
     public @Nullable CatalogShard group(int id) {
         return shards.containsKey(id) ? shards.get(id) : from.group(id);
@@ -70,9 +71,9 @@ public final class CatalogEdit {
 
     public CatalogEdit end(PastOperation past) {
         running.put(past.id(), null);
-        // The history of finished operations is bounded, and discards the operations with the earliest end times first.
-        // If the clock has gone backwards, the operation that just ended could be discarded too early. To prevent that,
-        // its end time is raised to at least the latest end time recorded so far.
+        // The history of finished operations has a size limit, and drops the operations with the earliest end times
+        // first. If the clock has gone backwards, the operation that just ended would look old and be dropped too
+        // early. To prevent that, raise its end time to at least the latest end time in the history.
         long least = ended.isEmpty()
                 ? from.lastEndMillis()
                 : ended.get(ended.size() - 1).endedMillis();
@@ -117,8 +118,9 @@ public final class CatalogEdit {
     }
 
     /**
-     * Returns the delta from the revision on which this edit is based to the next revision. The resulting state is
-     * validated only when the delta is applied.
+     * Returns the collected changes as a delta, which leads from the catalog revision that this builder started with to
+     * the next revision. This method does not validate the resulting catalog. Validation happens when the delta is
+     * applied.
      *
      * @param millis the time of the new revision, in milliseconds since 1970
      */

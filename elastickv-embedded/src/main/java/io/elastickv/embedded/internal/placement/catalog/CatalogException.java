@@ -12,7 +12,10 @@ public final class CatalogException extends Exception {
     public enum Kind {
         /** The change was not applied, because another writer changed the catalog first. */
         CONFLICT,
-        /** The change was not applied, because the catalog's group does not respond or this node is not its leader. */
+        /**
+         * The change was not applied. Either the Raft group that stores the catalog does not respond, or this node is
+         * not the leader of that group.
+         */
         UNAVAILABLE,
         /** The change may have been applied, or may still be applied later. */
         UNKNOWN

@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.placement.plan.NodeState;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 
 /**
- * The catalog's record of a node that stores data. The record does not say whether the node is reachable, because the
- * catalog stores decisions and not observations.
+ * The entry for one data-storing node in the catalog (the cluster's metadata). The entry does not say whether the node
+ * is reachable. Reachability is something that nodes observe, and the catalog stores only decisions.
  *
  * @param name the node's name
  * @param host the host at which other nodes connect to the node

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the operation's id, which is never reused
  * @param operation the change that is being carried out
  * @param reason the reason for the operation as text for operators, including the relevant measurements
- * @param by the initiator, which is the name of a {@link io.elastickv.embedded.internal.placement.plan.Rule} or
- *     {@link #OPERATOR}
+ * @param by who started the operation: {@link #OPERATOR} if an operator requested it, or else the name of the planner's
+ *     {@link io.elastickv.embedded.internal.placement.plan.Rule} that proposed it
  * @param startedMillis the start time, in milliseconds since 1970
  * @param at the operation's current step
  */
@@ -25,8 +25,8 @@ public record CatalogOperation(long id, Operation operation, String reason, Stri
     public static final int NO_SHARD = -1;
 
     /**
-     * The current step of an operation, together with the data that a placement driver needs to execute or repeat the
-     * step.
+     * The current step of a placement operation, such as a shard split. The record also holds the data that is needed
+     * to execute or repeat the step.
      *
      * @param phase the kind of step
      * @param number the number of steps that were recorded before this step
@@ -36,8 +36,8 @@ public record CatalogOperation(long id, Operation operation, String reason, Stri
      * @param child the id of the shard that is being created, or {@link #NO_SHARD}
      * @param epoch the epoch (the version of a shard's slot ownership) that results from the step, or 0 if the step
      *     changes no epoch
-     * @param piece in a split, the slots that the new shard receives; in a merge, the slots that are currently being
-     *     moved; null in other steps
+     * @param piece the slots that the step works on. In a split, these are the slots that the new shard receives. In a
+     *     merge, these are the slots that are currently being moved. The value is null in all other steps.
      */
     public record At(
             Phase phase,

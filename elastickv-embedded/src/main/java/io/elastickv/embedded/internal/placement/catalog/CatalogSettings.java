@@ -11,7 +11,8 @@ import io.elastickv.embedded.internal.placement.plan.Automation;
  * @param minShards the number of shards with which the cluster was formed; merges never reduce the count below this
  *     number
  * @param version the active {@link ClusterVersion}, which all members support
- * @param upgradeHeld whether the cluster keeps its version even if all members support a later version
+ * @param upgradeHeld true if the cluster must stay at its current cluster version, even if all members support a later
+ *     version
  */
 public record CatalogSettings(
         int replicationFactor, Automation automation, int minShards, int version, boolean upgradeHeld) {

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param slots the slots that the shard owns
  * @param preferredLeader the node that should lead the shard, or null if there is no preference
  * @param stamps the times of the most recent operations on the shard
- * @param relieved the shard's keys that are under hot-key relief, which spreads their reads over the replicas and
- *     limits their writes
+ * @param relieved the shard's hot keys that get special handling: reads of these keys are spread over the replicas, and
+ *     writes to them are rate-limited
  */
 public record CatalogShard(
         int id,
@@ -33,8 +33,8 @@ public record CatalogShard(
     }
 
     /**
-     * Returns a copy with the given slots and epoch (the version of the slot ownership). The copy's list of hot keys,
-     * {@link #relieved}, keeps only the keys in the given slots.
+     * Returns a copy of this record with the given slots and the given epoch (the version number of the shard's set of
+     * slots). Hot keys that lie outside the given slots are left out of the copy's {@link #relieved} list.
      */
     public CatalogShard owning(SlotRange other, long otherEpoch) {
         List<RelievedKey> kept = new ArrayList<>(relieved);

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * One immutable revision of the catalog. A revision contains the nodes, the shards and their slots, the placement
  * operations and the settings.
  *
- * <p>The catalog (the cluster's metadata) is stored in its own Raft group, as records whose keys are defined in
- * {@link CatalogKeys}. Each change is one atomic batch of writes, which succeeds only if no other change has been made
- * since the revision on which it was based. The nodes receive each change as a {@link CatalogDelta}.
+ * <p>The catalog (the cluster's metadata) is stored as key-value records in its own Raft group. {@link CatalogKeys}
+ * defines the keys. Each change is one atomic batch of writes. The batch succeeds only if the catalog is still at the
+ * revision that the writer read. The nodes receive each change as a {@link CatalogDelta}.
  *
- * <p>Every revision of the catalog (the cluster's metadata) is validated as a whole. Each of the 16384 slots (hash
- * partitions of the key space) must be owned by exactly one shard. The catalog issues the ids of shards and operations
- * from counters, and no shard or running operation may have an id that has not been issued yet.
+ * <p>Every revision of the catalog (the cluster's metadata) is validated as a whole. Each of the 16384 slots must be
+ * owned by exactly one shard. In addition, the id of every shard and of every running operation must already have been
+ * issued by the catalog's id counters.
  */
 public final class CatalogState {
 
@@ -179,11 +179,12 @@ public final class CatalogState {
     }
 
     /**
-     * Returns whether the history of finished operations shows that {@code node} was released, that is, removed from
-     * the cluster after its replicas had moved away. The history is bounded, so an old release may be missing.
+     * Returns whether the history of finished operations shows that {@code node} was released. A node is released when
+     * it is removed from the cluster after its replicas have moved away. The history has a size limit, so this method
+     * may miss a release that happened long ago.
      *
-     * @param sinceMillis the time at which the node joined; earlier releases belong to an earlier membership and are
-     *     ignored
+     * @param sinceMillis the time at which the node joined the cluster. A release before this time is ignored, because
+     *     it ended an earlier membership of the node.
      */
     public boolean hasReleased(String node, long sinceMillis) {
         return past.stream()
@@ -334,8 +335,8 @@ public final class CatalogState {
     }
 
     /**
-     * Returns, by shard id, the records of the shards that were merged into other shards but may still have replicas to
-     * delete.
+     * Returns, by shard id, the records of former shards whose cleanup is not finished. Each of these shards was merged
+     * into another shard, but nodes may still hold replicas of it that must be deleted.
      */
     public SortedMap<Integer, Tombstone> tombstones() {
         return tombstones;
@@ -347,28 +348,35 @@ public final class CatalogState {
     }
 
     /**
-     * Returns a record for the Raft group that stores the catalog. That group is not a shard, but a
-     * {@link CatalogShard} is reused to hold its preferred leader and the times of its latest placement operations.
+     * Returns the placement record of the Raft group that stores the catalog (the cluster's metadata). The record holds
+     * the group's preferred leader and the times of the latest placement operations on the group. The record has the
+     * type {@link CatalogShard}, although the group is not a shard.
      */
     public CatalogShard self() {
         return self;
     }
 
     /**
-     * Returns the record of the shard or of the catalog's own group with the given id, or null if there is no such
-     * group.
+     * Returns the record of the Raft group with the given id, or null if there is no such group. The group can be a
+     * shard or the group that stores the catalog.
      */
     public @Nullable CatalogShard group(int id) {
         return id == Catalog.GROUP ? self : shards.get(id);
     }
 
     /**
-     * Returns the orphans among the given Raft groups. A group is an orphan if this revision of the cluster's metadata
-     * does not list it as a shard, and no running operation is creating or deleting it. An orphan is either a shard
-     * that was merged into another, or the new shard of a split that the metadata records as rolled back.
+     * Returns those of the given Raft groups that are orphans. A group is an orphan if both of these conditions hold:
      *
-     * <p>A group whose id was allocated after this revision is not an orphan, because this revision is too old to know
-     * the group.
+     * <ul>
+     *   <li>This revision of the cluster's metadata does not list the group as a shard.
+     *   <li>No running operation is creating or deleting the group.
+     * </ul>
+     *
+     * <p>An orphaned Raft group arises in one of two ways. Either its shard was merged into another shard, or the group
+     * was created by a split that the metadata records as rolled back.
+     *
+     * <p>A Raft group whose id was allocated after this revision of the metadata was written never counts as an orphan
+     * (a leftover group). This revision is simply too old to list the group.
      */
     public Set<Integer> orphans(Set<Integer> groups) {
         Set<Integer> orphans = new TreeSet<>(groups);
@@ -386,8 +394,9 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // A shard whose slots all lie within the slots to be split off is the new shard of this split. That
-                // shard is busy too, because the last step of the split transfers its leadership.
+                // Find the shard that this split has created, which is the shard whose slots all lie in the range to be
+                // split off. Mark the new shard as busy too, because the split still has to transfer the new shard's
+                // leadership in its last step.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

@@ -13,8 +13,8 @@ public interface CatalogStore {
     CatalogState load(CatalogState known) throws CatalogException;
 
     /**
-     * Applies the delta if the catalog is still at the revision of {@code known}. If two changes are based on the same
-     * revision, at most one of them succeeds.
+     * Applies the delta to the stored catalog, provided that the catalog is still at the same revision as
+     * {@code known}. If two writers start from the same revision, at most one writer succeeds.
      *
      * @return the state after the change
      * @throws CatalogException if the change was not applied or its outcome is unknown

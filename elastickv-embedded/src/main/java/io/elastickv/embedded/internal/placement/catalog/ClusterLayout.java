@@ -20,19 +20,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable description of how the cluster was formed and of its current members.
  *
- * <p>The <em>formation</em> consists of the cluster's initial members and the initial placement of the shards on them.
- * It is computed from three inputs: the list of initial members, the number of shards and the replication factor.
- * Members that agree on these inputs compute the same formation. The cluster's identity is derived from the formation.
+ * <p>The <em>formation</em> is the cluster's starting state: the initial members, and the shards that each of them
+ * holds at first. The formation is computed from the list of initial members, the number of shards and the replication
+ * factor. Members that agree on these three inputs compute the same formation. The cluster's identity is derived from
+ * the formation.
  *
- * <p>Nodes may join and leave later. The catalog, which is the Raft group for the cluster's metadata, decides those
- * changes. A {@link Roster} lists the members as of one revision of that metadata.
+ * <p>Nodes may join and leave after the cluster has been formed. These membership changes are decided by the catalog,
+ * the Raft group that stores the cluster's metadata. A {@link Roster} is the list of members at one revision of that
+ * metadata.
  *
- * <p>If a member loses its data directory and restarts with a new one, the layout keeps the ID of the original
- * directory and adds a {@link DirectoryReplacement} record for the new one. These records are never removed, so two
- * nodes can merge their copies of the layout by taking the union of the records.
+ * <p>A member may lose its data directory and restart with a new directory. The layout then keeps the ID of the
+ * original directory, and adds a {@link DirectoryReplacement} record for the new directory. Replacement records are
+ * never removed. Two nodes can therefore merge their copies of the layout by taking the union of the records.
  *
- * <p>Merging layouts needs no consensus, because it cannot change who votes in a Raft group. A replica in the new
- * directory becomes a member of a group only through that group's own configuration.
+ * <p>Two nodes can merge their copies of the layout without running consensus, because the layout does not decide who
+ * votes in a Raft group. Even if the merged layout lists a member's new data directory, a replica in that directory
+ * joins a Raft group only through the group's own configuration.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *
@@ -40,13 +43,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
  *       {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all
  *       preceding text as eight hexadecimal digits.
- *   <li>Format 2 is used once a member has replaced a lost data directory. The first line is {@code elastickv-layout
- *       2}. After the members, a line {@code successor=name since nodeId} for each new directory gives the member's
- *       name, the approximate time of the replacement and the directory's ID.
- *   <li>Format 3 is used once a node has joined or left the cluster. The first line is {@code elastickv-layout 3}. The
- *       current members are listed before the {@code successor=} lines. The list starts with {@code roster=revision},
- *       the revision of the cluster's metadata from which it was taken. Each current member has a line {@code node=name
- *       host port nodeId since}, where {@code since} is the time at which it joined, or 0 for an initial member.
+ *   <li>Format 2 is used once a member has replaced a lost data directory. The first line is
+ *       {@code elastickv-layout 2}. The list of members is followed by one line {@code successor=name since nodeId} for
+ *       each new directory. The three fields are the member's name, the approximate time of the replacement and the new
+ *       directory's ID.
+ *   <li>Format 3 is used once a node has joined or left the cluster. The first line is {@code elastickv-layout 3}. This
+ *       format adds the current members, before the {@code successor=} lines. First, the line {@code roster=revision}
+ *       gives the revision of the cluster's metadata that lists these members. Then each member has a line
+ *       {@code node=name host port nodeId since}. The field {@code since} is the member's join time, or 0 for an
+ *       initial member.
  * </ul>
  */
 public final class ClusterLayout {
@@ -127,8 +132,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns the nodes that store data, ordered by name. These are the initial members until a node joins or leaves
-     * the cluster, and the members in {@link #roster()} afterwards.
+     * Returns the nodes that store data, ordered by name. If no node has ever joined or left the cluster, the result is
+     * the initial members. Otherwise, the result is the members in {@link #roster()}.
      */
     public List<Member> members() {
         return roster == null ? members : roster.members;
@@ -158,8 +163,13 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout with the given list of members. Returns this layout if the given list is null, is not newer than
-     * the current list, or has the same members.
+     * Returns a layout with the given list of members. This layout is returned unchanged in three cases:
+     *
+     * <ul>
+     *   <li>The given list is null.
+     *   <li>The given list is not newer than the current list.
+     *   <li>The given list has the same members as the current list.
+     * </ul>
      */
     public ClusterLayout with(@Nullable Roster other) {
         if (other == null || (roster != null && other.revision <= roster.revision) || other.members.equals(members())) {
@@ -218,8 +228,8 @@ public final class ClusterLayout {
      * of {@code node}.
      *
      * @param millis the current time, in milliseconds since 1970
-     * @throws IllegalArgumentException if the node is not a member, or if the directory has the same {@link ReplicaKey}
-     *     as the node's current directory or one of its former directories
+     * @throws IllegalArgumentException if the node is not a member. Also thrown if the new directory has the same
+     *     {@link ReplicaKey} as any directory that the node has had, including its current directory.
      */
     public ClusterLayout succeeded(String node, String nodeId, long millis) {
         Member member =
@@ -243,8 +253,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout with the data directory {@link #replacements} of both layouts and the newer of their two member
-     * lists. Returns this layout if the other layout adds nothing.
+     * Combines this layout with another layout. The result contains the data directory {@link #replacements} of both
+     * layouts, and the newer of the two member lists. If the other layout adds nothing, the result is this layout.
      *
      * @throws IllegalArgumentException if the other layout belongs to a different cluster
      */
@@ -257,8 +267,8 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns a layout that also contains the given directory replacements, or this layout if none of them is new.
-     * Replacements for nodes that are neither current nor initial members are ignored.
+     * Returns a layout that also contains the given records of replaced data directories. A record is used only if its
+     * node is a current member or an initial member. If no record is new, the result is this layout.
      */
     public ClusterLayout merged(List<DirectoryReplacement> others) {
         Map<String, DirectoryReplacement> all = new LinkedHashMap<>();
@@ -296,9 +306,11 @@ public final class ClusterLayout {
     }
 
     /**
-     * Returns the initial placement of the shards. The shards own slot ranges of equal size. The replicas of shard
-     * {@code i} are on consecutive members of the sorted member list, starting at index {@code i} and wrapping around.
-     * A shard's first replica is its preferred leader, so the preferred leaders are spread evenly.
+     * Returns the initial placement of the shards. The shards own slot ranges of equal size.
+     *
+     * <p>Shard {@code i} has its first replica on the member at index {@code i} of the sorted member list. Further
+     * replicas are on the following members, wrapping around at the end of the list. A shard's first replica is its
+     * preferred leader, so the preferred leaders are spread evenly.
      */
     public List<ShardPlacement> placements() {
         int copies = Math.min(replicationFactor, members.size());

@@ -35,8 +35,8 @@ public record PastOperation(
         /** The operation was rolled back and had no lasting effect. */
         UNDONE(2),
         /**
-         * The operation could be neither completed nor fully rolled back. The planner, which decides on new operations,
-         * later deals with the partial changes that remain.
+         * The operation stopped halfway: completing it failed, and so did rolling it back fully. Some of its changes
+         * remain. The planner, which decides on new operations, deals with those changes later.
          */
         FAILED(3);
 

@@ -19,27 +19,31 @@ public enum Phase {
      */
     SPLIT(5),
     /**
-     * After a split has separated the requested slots into a shard of their own, transfers that shard's leadership to
-     * the operation's target node. If the requested slots were at the start of the original shard's range, the shard to
-     * transfer is the original one, which has kept only those slots. Otherwise, it is a newly created shard.
+     * The last step of a split: transfers the leadership of the shard that now owns exactly the requested slots to the
+     * operation's target node.
+     *
+     * <p>The shard whose leadership is transferred is normally a shard that the split has created. However, if the
+     * requested slots were at the start of the original shard's range, the original shard has kept exactly those slots.
+     * In that case, the leadership of the original shard is transferred.
      */
     HAND_OVER(6),
     /**
-     * In a merge, determines the next chunk, which is the range of slots that moves next from the right shard (with the
-     * higher slots) to the left shard.
+     * In a merge of two adjacent shards, chooses the range of slots that moves next. A merge moves one such range at a
+     * time, from the shard with the higher slots to the shard with the lower slots.
      */
     MEASURE(7),
     /**
-     * In a merge, makes the shard with the higher slots stop serving the slot range that {@link #MEASURE} chose. Once
-     * this step has taken effect, the move of that range cannot be rolled back.
+     * In a merge of two adjacent shards, makes the shard with the higher slots stop serving a range of slots. The range
+     * was chosen in the step {@link #MEASURE}. Once the shard has stopped serving the range, the move of the range
+     * cannot be rolled back.
      */
     GIVE(8),
     /**
-     * In a merge, makes the shard with the lower slots take over the slot range that its neighbor stopped serving in
-     * {@link #GIVE}, together with the range's data.
+     * In a merge of two adjacent shards, makes the shard with the lower slots take over a range of slots and its data.
+     * The other shard has stopped serving this range in the step {@link #GIVE}.
      */
     ABSORB(9),
-    /** In a merge, makes the shard that gave slots away delete its copy of their data. */
+    /** In a merge, deletes the data of the slots that have just moved from the shard that used to own them. */
     DROP(10),
     /** Deletes the replicas of a shard that has no slots left. */
     DELETE(11),

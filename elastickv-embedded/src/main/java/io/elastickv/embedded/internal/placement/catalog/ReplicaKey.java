@@ -3,20 +3,22 @@ package io.elastickv.embedded.internal.placement.catalog;
 import java.util.regex.Pattern;
 
 /**
- * Distinguishes a replica from every other replica of the same shard that its node has or once had.
+ * Identifies one replica of a shard on a node. A node can have several replicas of the same shard over time, and each
+ * of these replicas has a different key.
  *
  * <p>The {@link #text() text form} of a replica key is part of the replica's
- * {@link io.elastickv.embedded.internal.raft.MemberId}. For a replica that was created when the cluster was formed, the
- * text is the value of {@code directory}. For a replica that was added later, the text is the value of
- * {@code directory}, a dot and the value of {@code version}.
+ * {@link io.elastickv.embedded.internal.raft.MemberId}. For a replica that has existed since the cluster was formed,
+ * the text is just the {@code directory} field. For a replica that was added later, the text is
+ * {@code directory + "." + version}.
  *
- * <p>The {@code version} of a replica key shows when the replica can never be a member again. Raft configurations are
- * numbered in increasing order, and a leader adds a replica only while the current configuration's number is lower than
- * the replica's {@code version}. Suppose that a committed configuration has a number of at least {@code version} and
- * does not contain the replica. No leader can add the replica after that, so the replica is permanently removed.
+ * <p>The {@code version} field makes it possible to prove that a replica is permanently out of its Raft group. The
+ * group's configurations have increasing numbers. A leader may add the replica only while the current configuration's
+ * number is below {@code version}. So if a committed configuration has reached {@code version} and lacks the replica,
+ * no leader can ever add the replica.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica
- * @param version the version of the configuration for which the replica was created, or 0 for an initial replica
+ * @param version the number of the Raft configuration that is meant to add this replica to its group, or 0 for a
+ *     replica that has existed since the cluster was formed
  */
 public record ReplicaKey(String directory, long version) {
 
@@ -29,8 +31,8 @@ public record ReplicaKey(String directory, long version) {
     }
 
     /**
-     * Returns the key of a replica in the data directory {@code nodeId} that is added by the configuration with the
-     * given version.
+     * Returns the key of a replica that is added after the cluster was formed. {@code nodeId} identifies the replica's
+     * data directory, and {@code version} is the number of the Raft configuration that adds the replica.
      */
     public static ReplicaKey added(String nodeId, long version) {
         if (version < 1) {

@@ -8,14 +8,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The requests that the placement driver can send to shards and nodes. Implementations are thread-safe.
  *
- * <p>Every request is idempotent, so the same node or another node may repeat it. A method blocks for at most about one
- * second. Work that has started by then continues in the background, and the driver repeats the request to learn the
- * result.
+ * <p>Every request is idempotent, so any node may repeat it. Each method blocks for at most about one second. If the
+ * work has started but not finished by then, the work continues in the background. The caller repeats the request to
+ * learn the result.
  *
- * <p>An unanswered request may take effect at any later time, because it can be held up for minutes by a broken
- * connection or in the shard's Raft log. A split or merge request could thus take effect after the placement driver has
- * aborted the operation. To prevent this, the driver must call {@link #fence} before it aborts, which makes the shard
- * ignore the delayed request.
+ * <p>An unanswered request may still take effect minutes later, because a broken connection or the shard's Raft log can
+ * delay it. A shard could thus execute a split or merge request after the caller has aborted the operation. To prevent
+ * this, the caller must call {@link #fence} before aborting. That call makes the shard ignore the delayed request.
  */
 public interface Actions {
 
@@ -35,8 +34,8 @@ public interface Actions {
      * Splits a shard by appending an entry to its log. The slots from {@code firstSlot} onwards move to a new shard on
      * the same nodes.
      *
-     * @param expectedEpoch the epoch (the version of the slot ownership) that the parent must have; the entry has no
-     *     effect in any other epoch
+     * @param expectedEpoch the epoch that the shard to be split must have. An epoch is the version number of a shard's
+     *     set of slots. If the shard has another epoch, the split has no effect.
      * @param epoch the parent's epoch after the split
      */
     Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch);
@@ -49,8 +48,8 @@ public interface Actions {
     Ownership ownership(int shard);
 
     /**
-     * Determines the next chunk of a merge. The chunk is the range of slots from {@code first} onwards that the shard
-     * can hand over to its neighbor in one step.
+     * Chooses the slots that a merge moves next. The result is a range that starts at the slot {@code first}, and that
+     * the shard can hand over to its neighbor in one step.
      */
     Measure measure(int shard, int first);
 
@@ -63,37 +62,42 @@ public interface Actions {
     record Measure(Answer answer, int last) {}
 
     /**
-     * Makes a shard release a chunk of its slots, so that the shard {@code to} can take them over in a merge. The
-     * releasing shard stops serving these slots but keeps their data.
+     * Makes {@code shard} stop serving the slots in {@code piece}, as one step of a merge. The shard {@code to} can
+     * then take over these slots. This request does not delete the slots' data from {@code shard}.
      *
-     * @param expectedEpoch the epoch (the version of the slot ownership) that the shard must have; the request has no
-     *     effect in any other epoch
+     * @param expectedEpoch the epoch that the shard must have. An epoch is the version number of a shard's set of
+     *     slots. If the shard has another epoch, the request has no effect.
      * @param epoch the shard's epoch after the release
      */
     Answer give(int shard, long expectedEpoch, long epoch, SlotRange piece, int to);
 
     /**
-     * Makes {@code shard} take over the slots, and their data, that the shard {@code from} has given up in a merge.
-     * Each shard has an epoch, a version number for the set of slots that it owns. {@code epoch} is the epoch that
-     * {@code from} got when it gave up the slots, and it becomes the epoch of {@code shard} too.
+     * Makes {@code shard} take over the slots in {@code piece} and their data, as one step of a merge. The shard
+     * {@code from} has already stopped serving these slots.
+     *
+     * <p>Every shard has an epoch, which is the version number of its set of slots. When the shard {@code from} stopped
+     * serving the slots, its epoch became {@code epoch}. This request gives {@code shard} the same epoch.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
     /**
-     * Deletes the shard's copy of the slots that it has released in a merge. The release is identified by
-     * {@code epoch}, the version of the slot ownership that resulted from it.
+     * Deletes the data of slots that the shard has handed over to another shard in a merge. {@code epoch} identifies
+     * the handover. It is the version number that the shard's set of slots got when the shard stopped serving those
+     * slots.
      */
     Answer drop(int shard, long epoch);
 
     /**
-     * Prevents a delayed {@link #split} or {@link #give} request from taking effect on the shard. Such a request
-     * applies only while the shard's epoch (a version number for the set of slots that it owns) is
-     * {@code expectedEpoch}. This method invalidates the request by changing the shard's epoch to {@code epoch}.
+     * Prevents a delayed {@link #split} or {@link #give} request from taking effect on the shard. Every shard has an
+     * epoch, which is the version number of its set of slots. The delayed request is valid only while the epoch is
+     * {@code expectedEpoch}. This method changes the epoch to {@code epoch}, so the shard ignores the delayed request.
      *
-     * <p>The answer is "done" as soon as the shard's epoch is no longer {@code expectedEpoch}. A split or give request
-     * also changes the epoch, so "done" can also mean that the delayed request took effect first.
+     * <p>The answer "done" does not prove that the delayed request was cancelled. It means only that the shard's epoch
+     * (the version number of its set of slots) is no longer {@code expectedEpoch}. The epoch also changes if the
+     * delayed request takes effect before this call does.
      *
-     * @param epoch the shard's new epoch if no such request has taken effect; the shard's slots stay the same
+     * @param epoch the new epoch (version number of the set of slots) that the shard gets if this call arrives before
+     *     the delayed request; the shard keeps its slots
      */
     Answer fence(int shard, long expectedEpoch, long epoch);
 

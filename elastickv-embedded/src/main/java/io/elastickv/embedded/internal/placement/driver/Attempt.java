@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What the placement driver keeps in memory about the current step of an operation such as a split: the step's
- * progress, and whether an unanswered request may still take effect. Used by one thread at a time.
+ * The in-memory state of the current step of a placement operation, such as a split. The state records the step's
+ * progress, and whether an unanswered request may still take effect. Only one thread at a time may use an instance.
  */
 final class Attempt {
 
@@ -23,8 +23,8 @@ final class Attempt {
      * Creates the state for a step that this driver is about to try for the first time.
      *
      * @param number the step's number
-     * @param fresh true if no other driver can have tried the step; otherwise, another driver's request may still take
-     *     effect
+     * @param fresh true if the step is certain to be new. False if a placement driver on another node may have tried
+     *     the step before, in which case that driver's request may still take effect.
      */
     Attempt(int number, boolean fresh, long now) {
         this.number = number;
@@ -46,8 +46,8 @@ final class Attempt {
         if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
-            // An answer counts as progress only if its text has not been seen before. Otherwise, a step that alternates
-            // between two failure messages would never appear to be stalled.
+            // Count an answer as progress only if this step has never received the same text before. If any change of
+            // text counted, a step that alternates between two failure messages would never be detected as stalled.
             progressMillis = now;
         }
         if (!answer.text().isEmpty()) {
@@ -56,7 +56,10 @@ final class Attempt {
         return answer;
     }
 
-    /** Returns whether enough time has passed to assume that no unanswered request will still take effect. */
+    /**
+     * Returns whether it is now safe to assume that the step's unanswered requests are lost for good. This assumption
+     * is made once enough time has passed.
+     */
     boolean hasSettled(DriverContext context) {
         return context.now() - unansweredMillis >= context.settings().settleMillis();
     }

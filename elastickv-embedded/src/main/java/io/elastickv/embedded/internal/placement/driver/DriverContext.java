@@ -12,12 +12,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that the placement driver needs to execute a step of an operation, such as a replica move. It combines one
- * revision of the catalog (the cluster's metadata), the cluster's state as observed at one instant, and the actions
- * that the driver can take.
+ * Everything that the placement driver needs to execute a step of an operation, such as a replica move. The context has
+ * three parts:
  *
- * @param period the time span in which this driver has been the only writer of the catalog; a node that was never
- *     reachable counts as down since the start of this span
+ * <ul>
+ *   <li>one revision of the catalog (the cluster's metadata)
+ *   <li>the state of the cluster, as observed at one instant
+ *   <li>the requests that the driver can send to shards and nodes
+ * </ul>
+ *
+ * @param period the time span since this placement driver became the only writer of the cluster's metadata. If the
+ *     driver has never reached a node, the node counts as having been down since the start of this span.
  * @param now the current time, in milliseconds since 1970
  */
 record DriverContext(
@@ -53,9 +58,9 @@ record DriverContext(
     }
 
     /**
-     * Returns a node that can take over the group's leadership from {@code node}, or null if there is none. A candidate
-     * must be a reachable voter that has caught up. If the cluster's metadata names a preferred leader for the group
-     * and that node is a candidate, it is chosen. Otherwise the candidate whose name sorts first is chosen.
+     * Chooses a node that can take over the Raft group's leadership from {@code node}. The candidates are the reachable
+     * voters that have caught up. If the group's preferred leader is a candidate, the result is the preferred leader.
+     * If not, the result is the candidate whose name sorts first. Returns null if there is no candidate.
      */
     @Nullable
     String successorOf(int group, String node) {

@@ -10,14 +10,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The period in which one placement driver has been the only writer of the catalog, which holds the cluster's metadata.
- * This class translates the timestamps that earlier drivers left in the catalog to the current driver's clock.
- * Instances are immutable.
+ * The period since the current placement driver took over as the only writer of the catalog (the cluster's metadata).
+ * The catalog contains timestamps from earlier drivers, which used other clocks. This class translates those timestamps
+ * to the current driver's clock. Instances are immutable.
  *
- * <p>The clocks of earlier drivers may be wrong by hours, so their timestamps are never compared directly with the
- * current driver's clock. Instead, the driver assumes that the last catalog revision of its predecessor was written at
- * the moment when the driver took over. For example, a timestamp that is five seconds older than that revision is
- * translated to five seconds before the takeover.
+ * <p>An earlier placement driver's clock may have been wrong by hours, so its timestamps must be translated before use.
+ * The translation pretends that the earlier driver made its last write at the moment when the current driver took over.
+ * For example, a timestamp five seconds before that last write becomes five seconds before the takeover.
  */
 final class DriverPeriod {
 
@@ -68,9 +67,9 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns the time at which the operation's current step began. If the step began under an earlier driver, the
-     * result is the time at which this driver took over. Time spent under earlier drivers thus never counts towards the
-     * timeout that aborts the operation.
+     * Returns the time at which the operation's current step began. If an earlier placement driver began the step,
+     * returns instead the time at which this driver took over. The timeout that aborts a slow operation therefore
+     * starts again after each change of driver.
      */
     long seenSince(CatalogOperation operation) {
         long stamp = operation.at().sinceMillis();
@@ -88,8 +87,8 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns whether the operation finished after this driver took over, or finished earlier but within the last ten
-     * minutes.
+     * Returns whether the operation counts as recently finished. An operation counts if it finished within the last ten
+     * minutes. An older operation also counts if it finished after this placement driver took over.
      */
     boolean hasJustEnded(PastOperation past, long now) {
         return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < RECENT_MILLIS;

@@ -8,14 +8,14 @@ import io.elastickv.embedded.internal.placement.plan.PlanSettings;
  * @param planning the planner's settings; the values in {@code CatalogSettings} override the corresponding values here
  * @param planMillis the interval between planning passes
  * @param stallMillis the time without progress after which an operation is aborted
- * @param halfDoneMillis the time for which a partially completed operation is not aborted, measured from the start of
- *     its current step. The time should be long enough to restart nodes. No other operation can use the affected shards
- *     during this time.
+ * @param halfDoneMillis how long the placement driver waits before it aborts a partially completed operation, measured
+ *     from the start of the operation's current step. The wait should be long enough for nodes to restart. During the
+ *     wait, no other operation can use the affected shards.
  * @param transferMillis the time without progress after which a leadership transfer is aborted; a transfer either
  *     succeeds within about a second or not at all
- * @param settleMillis how long an unanswered request to add or remove a replica is assumed to be able to take effect.
- *     The driver does not record the operation as rolled back before this time has passed. Splits and merges need no
- *     such wait, because {@link Actions#fence} makes the shard ignore their delayed requests.
+ * @param settleMillis how long an unanswered request to add or remove a replica is assumed to remain in flight. The
+ *     placement driver waits this long before it records the operation as rolled back. Splits and merges need no such
+ *     wait, because {@link Actions#fence} makes the shard ignore their delayed requests.
  * @param orphanSearchMillis the interval between searches for groups that are not in the catalog
  * @param passes the maximum number of consecutive steps that an operation executes before the driver turns to other
  *     work

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations that the driver would start at this moment, together with the operations in progress.
+ * A preview of the placement driver's next decisions: the operations that the driver would start now, and the
+ * operations that are already in progress.
  *
  * @param shards the plan for the shards
  * @param catalog the plan for the catalog's own group

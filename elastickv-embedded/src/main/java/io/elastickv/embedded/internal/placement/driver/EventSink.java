@@ -16,8 +16,9 @@ public interface EventSink {
     void ended(PastOperation operation);
 
     /**
-     * Reports a decision such as a change to a node or a setting. Operations, such as splits and replica moves, are
-     * reported through {@link #began} and {@link #ended} instead. The argument is a sentence for operators.
+     * Reports a decision of the placement driver, such as a change to a node or a setting. The argument describes the
+     * decision in a sentence for operators. This method is not used for operations such as splits and replica moves,
+     * which are reported through {@link #began} and {@link #ended}.
      */
     void decided(String what);
 

@@ -12,18 +12,20 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import java.util.List;
 
 /**
- * The steps of a merge of two shards with adjacent slot ranges. All slots move from the source shard, which has the
- * higher slots and is called {@code right} in the code, to the target shard, which is called {@code left}.
+ * The steps that merge two shards with adjacent slot ranges. All slots move from the source shard to the target shard.
+ * The source shard is the shard with the higher slots. The code calls the source {@code right} and the target
+ * {@code left}.
  *
- * <p>The slots move one chunk at a time, starting at the boundary between the shards. For each chunk, the source shard
- * first releases the slots, which means that it stops serving them. The target shard then takes over the slots and
- * their data. Finally, the source shard deletes its copy of the data.
+ * <p>A merge moves the slots one chunk (a range of slots) at a time, starting at the boundary between the two shards.
+ * Each chunk takes three steps. First, the source shard stops serving the chunk. Second, the target shard takes over
+ * the chunk and its data. Third, the source shard deletes its copy of the data.
  *
- * <p>Between chunks, both shards are consistent and the merge can be aborted. A chunk that the source shard has
- * released, or may have released, must finish moving, because no shard serves released slots until the target shard has
- * taken them over.
+ * <p>A merge moves slots in chunks, and can be aborted only between two chunks, when both shards are consistent. While
+ * a chunk moves, there is a gap in which the source shard has stopped serving it and the target shard has not yet
+ * started. If this gap may have begun, the chunk must finish moving, or its slots would stay unavailable.
  *
- * <p>When the source shard has no slots left, it is removed from the catalog, and its replicas are then deleted.
+ * <p>When a merge has moved all slots out of the source shard, the empty shard is removed from the cluster's metadata.
+ * Its replicas are deleted afterwards.
  */
 final class MergeSteps implements Steps {
 
@@ -60,9 +62,9 @@ final class MergeSteps implements Steps {
                         right == null ? null : Steps.fence(right, operation.at().epoch(), context);
                 yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
             }
-            // The merge cannot be aborted in these phases, because the source shard has already released some slots.
-            // The target shard must take over those slots, and the source shard must then delete its copy of their
-            // data. No other operation would finish this work.
+            // The merge cannot be aborted in these phases, because the source shard has already stopped serving some
+            // slots. Two things must still happen: the target shard must take over those slots, and the source shard
+            // must delete its copy of their data. No other operation would do this work.
             case ABSORB, DROP -> StepResult.STAY;
             default ->
                 StepResult.done(
@@ -115,14 +117,15 @@ final class MergeSteps implements Steps {
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
-            // The source shard of this merge still holds the data of slots that it released in an earlier, aborted
-            // merge. The catalog shows that another shard has taken over those slots, so the data can be deleted.
+            // In an earlier merge that was aborted, the source shard gave up some slots but did not delete their data.
+            // The cluster's metadata shows that another shard now owns those slots, so the leftover data can be
+            // deleted.
             attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
             return StepResult.STAY;
         }
         if (given != null) {
-            // Another placement driver has already made the source shard of the merge release some slots. No shard
-            // serves released slots, so the target shard must take them over next.
+            // A previous placement driver has already made the merge's source shard stop serving some slots. No shard
+            // serves those slots at the moment, so the next step must make the target shard take them over.
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
@@ -189,10 +192,10 @@ final class MergeSteps implements Steps {
             edit.put(taking);
             if (isLast) {
                 edit.removeShard(right.id());
-                // The tombstone is the catalog's list of the nodes that must still delete their replica of the emptied
-                // shard. It starts with all nodes, not only the shard's members, because a node may never have learned
-                // that its replica was removed from the Raft group. Once the shard is deleted, no leader is left to
-                // tell that node.
+                // The tombstone lists the nodes that must still delete their replica of the emptied shard. Put all
+                // nodes on the list, not only the current members of the shard's Raft group. A former member may have
+                // missed its removal from the group and still hold a replica. After the shard is deleted, no leader is
+                // left to tell that node.
                 edit.put(new Tombstone(
                         right.id(), List.copyOf(context.catalog().nodes().keySet())));
             } else {
@@ -205,9 +208,9 @@ final class MergeSteps implements Steps {
     /**
      * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
      *
-     * <p>This check detects that the slots have moved although the response to the move request was lost. A retry
-     * cannot always find that out. The request is addressed to the shard that gives up the slots, and once that shard
-     * has no slots left, no request is routed to it.
+     * <p>This check is needed when the slots have moved but the response to the move request was lost. Repeating the
+     * request does not always reveal the outcome. The request goes to the merge's source shard, and requests are no
+     * longer routed to that shard once it has no slots left.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());
@@ -226,8 +229,8 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return StepResult.STAY;
         }
-        // If the source shard has no slots left, the whole shard is deleted next, so the data of the slots that moved
-        // last needs no deletion of its own.
+        // If the merge has emptied the source shard, skip deleting the data of the last slots that moved. The next step
+        // deletes the whole shard anyway.
         return StepResult.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, context.now()));
     }
 
@@ -240,8 +243,8 @@ final class MergeSteps implements Steps {
                         .isDone()) {
             return StepResult.STAY;
         }
-        // The tombstone is the catalog's list of the nodes that must still delete their replica of the emptied shard.
-        // Keep the nodes that are down in that list, so that their replicas are deleted when the nodes return.
+        // The tombstone lists the nodes that must still delete their replica of the shard that the merge has emptied.
+        // Nodes that are down stay on the list, so that their replicas are deleted when the nodes return.
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return StepResult.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));

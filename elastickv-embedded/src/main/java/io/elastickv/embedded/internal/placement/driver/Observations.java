@@ -27,7 +27,7 @@ public interface Observations {
 
     /**
      * Returns the highest {@link io.elastickv.embedded.internal.common.ClusterVersion} that all the given nodes
-     * support. While any of the nodes is unreachable, returns the lowest version that exists.
+     * support. If at least one of the nodes is unreachable, returns the lowest cluster version instead.
      */
     int versionOf(Set<String> nodes);
 

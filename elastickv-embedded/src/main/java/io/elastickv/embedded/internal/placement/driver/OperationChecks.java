@@ -17,8 +17,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks that a placement operation may begin. The shard or node that the operation changes must exist, must not have
- * changed since the operation was planned, and must not be in use by another operation.
+ * Checks that a placement operation may begin. The shard or node that the operation changes must meet three conditions:
+ *
+ * <ul>
+ *   <li>It exists.
+ *   <li>It has not changed since the operation was planned.
+ *   <li>No other operation is using it.
+ * </ul>
  */
 final class OperationChecks {
 
@@ -33,8 +38,8 @@ final class OperationChecks {
     }
 
     /**
-     * Checks that the operation may start, and marks the Raft groups that it changes as busy. Later calls on this
-     * object refuse other operations on those groups.
+     * Checks that the operation may start, and marks the Raft groups that the operation changes as busy. From then on,
+     * this object refuses any other operation on a group that it has marked.
      *
      * @throws RefusedException if the operation may not start at the moment
      */

@@ -10,16 +10,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles Raft groups that are not in the catalog. A group without slots is left over from a merge and is deleted. Any
- * other group is left alone, because its origin is uncertain.
+ * Handles Raft groups that exist on the nodes but are not listed in the catalog (the cluster's metadata). If such a
+ * group owns no slots, it is left over from a merge and is deleted. If the group does own slots, its origin is
+ * uncertain, so the group is left alone.
  */
 final class OrphanGroups {
 
     private OrphanGroups() {}
 
     /**
-     * Returns, by id, the Raft groups that exist on the nodes but not in the catalog. Groups without replicas are
-     * omitted, and so are merged shards that the catalog already lists for deletion.
+     * Returns, by id, the Raft groups that exist on the nodes but are not listed in the catalog (the cluster's
+     * metadata). Two kinds of group are left out: groups without replicas, and merged shards whose deletion the catalog
+     * has already scheduled.
      */
     static Map<Integer, ReplicaSet> find(DriverContext context) {
         Map<Integer, ReplicaSet> orphans = new TreeMap<>(context.members());
@@ -30,9 +32,9 @@ final class OrphanGroups {
     }
 
     /**
-     * Deletes, on the reachable nodes, the leftover replicas of shards that were merged into other shards. For each
-     * such shard, the catalog has a list (a tombstone) of the nodes that may still hold a replica. A node is removed
-     * from that list once its replica is deleted.
+     * Deletes the leftover replicas of shards that were merged into other shards. For each merged shard, the cluster's
+     * metadata lists the nodes that may still hold a replica. This method deletes the replica on every listed node that
+     * is reachable, and then takes the node off the list.
      */
     static void deleteMergedReplicas(DriverContext context, CatalogEdit edit) {
         Set<Integer> busy = context.catalog().busyGroups();

@@ -5,12 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's own report of the slots that it owns. The report reflects a state that is no older than the request for it.
+ * A shard's answer to the question of which slots it owns. The answer includes every change that completed before the
+ * question was asked.
  *
  * @param epoch the version of the shard's slot ownership
  * @param slots the slots that the shard owns; empty if the shard has released all its slots
- * @param given the slots that the shard has stopped serving in a merge but whose data it has not yet deleted, or null
- *     if there is none
+ * @param given the slots that the shard has given up in a merge but whose data it still stores, or null if there are no
+ *     such slots
  */
 public record Ownership(
         long epoch, List<SlotRange> slots, @Nullable Given given) {

@@ -30,18 +30,24 @@ import java.util.function.Supplier;
  * that leads the catalog's group.
  *
  * <p>The driver works in iterations (see {@link #runIteration}). Each iteration executes the next step of every running
- * operation, records the results in the catalog, runs the planner, and starts new operations. All data that a step
- * needs is stored in the catalog before the step is executed, so a driver on another node can continue any operation.
+ * operation, records the results, runs the planner, and starts new operations.
  *
- * <p>The catalog's revision number protects against two concurrent drivers. If two changes are based on the same
- * revision, only one succeeds. The driver whose change failed reloads the catalog and continues from the stored state.
+ * <p>Before the driver executes a step of an operation, it stores all data for the step in the catalog (the cluster's
+ * replicated metadata). A driver on another node can therefore continue any operation.
+ *
+ * <p>Two drivers may be running at the same time, but they cannot overwrite each other's changes to the catalog (the
+ * cluster's metadata). If both base a change on the same catalog revision, only one change succeeds. The driver whose
+ * change failed reloads the catalog and continues from the stored state.
  *
  * <p>This class is not thread-safe, so one thread must run all iterations and requests. The methods block while they
  * wait for the catalog or for {@link Actions}.
  */
 public final class PlacementDriver {
 
-    /** The number of planning passes in the planning interval that follows an operation that has spread load. */
+    /**
+     * How many times more often than usual the planner runs just after an operation has spread load to other nodes. The
+     * higher frequency lasts for one normal planning interval.
+     */
     private static final int EAGER_PLANS = 5;
 
     private final CatalogStore store;
@@ -89,8 +95,9 @@ public final class PlacementDriver {
     }
 
     /**
-     * Discards the cached catalog and what the driver keeps only in memory about running operations. Call this method
-     * when the node gains or loses the leadership of the catalog.
+     * Discards the driver's in-memory state: its cached copy of the catalog (the cluster's metadata) and its notes
+     * about running operations. Call this method when this node gains or loses the leadership of the catalog's Raft
+     * group.
      */
     public void forget() {
         state = CatalogState.EMPTY;
@@ -114,8 +121,8 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // Every new cluster starts at the first cluster version and is then raised automatically. That is not a
-            // real upgrade, so report an event only if the old version was higher than the first.
+            // Report an upgrade event only if the old cluster version was higher than the first version. Every new
+            // cluster starts at the first version and is raised automatically, which is not a real upgrade.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
@@ -155,8 +162,8 @@ public final class PlacementDriver {
     }
 
     /**
-     * Returns whether the planner should run. Spreading load takes several rounds of operations, so the planner runs
-     * more often just after such an operation has ended.
+     * Returns whether it is time to run the planner. The planner runs more often just after an operation has spread
+     * load to other nodes, because spreading load takes several operations in a row.
      */
     private boolean isPlanningDue(long now) {
         boolean continues = now - spreadMillis <= settings.planMillis();
@@ -227,16 +234,16 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // This plan covers only the catalog's group, so it must not remove drained nodes from the cluster. A node
-        // without a catalog replica may still hold replicas of shards.
+        // Drop any operation that removes a drained node from the cluster. This plan considers only the Raft group that
+        // stores the catalog. A node that looks empty to this plan may therefore still hold replicas of shards.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
     }
 
     /**
-     * Returns a copy of the plan in which the operations that the driver would refuse are moved to
-     * {@link Plan#notDone}. The planner can propose such operations because it sees only part of the state that the
-     * driver checks.
+     * Returns a copy of the plan without the operations that the driver would refuse to start. The copy lists those
+     * operations in {@link Plan#notDone} instead. A plan can contain such operations because the driver checks more of
+     * the cluster's state than the planner sees.
      */
     private static Plan admitted(Plan plan, OperationChecks checks) {
         List<Plan.Step> steps = new ArrayList<>();
@@ -259,8 +266,9 @@ public final class PlacementDriver {
     }
 
     /**
-     * Returns whether the operation finished after this driver took over the catalog, or earlier but within the last
-     * ten minutes. The result does not depend on whether a previous driver's clock was correct.
+     * Returns whether the operation counts as recently finished. An operation counts if it finished within the last ten
+     * minutes. An older operation also counts if it finished after this driver took over from the previous driver. The
+     * result is correct even if the previous driver's clock was wrong.
      */
     public boolean hasJustEnded(PastOperation operation, long now) {
         return period.hasJustEnded(operation, now);
@@ -322,9 +330,10 @@ public final class PlacementDriver {
     }
 
     /**
-     * Advances the running placement operations. In each pass, executes one step of every operation and commits the
-     * results to the catalog (the cluster's replicated metadata). A step's result takes effect only through that
-     * commit. Stops after the configured number of passes, or earlier if a pass changes nothing in the catalog.
+     * Advances the running placement operations in a loop. Each pass of the loop executes one step of every operation,
+     * and then commits the results to the catalog (the cluster's metadata). A step's result counts only once it is
+     * committed. The loop ends after the configured number of passes, or as soon as a pass leaves the catalog
+     * unchanged.
      */
     private void advance(LongSupplier clock) throws CatalogException {
         for (int i = 0; i < settings.passes() && !state.running().isEmpty(); i++) {

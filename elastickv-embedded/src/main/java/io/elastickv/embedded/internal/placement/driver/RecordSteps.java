@@ -11,8 +11,13 @@ import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 
 /**
- * The steps of operations that only change the catalog. These operations start or end the special handling of a hot key
- * (hot-key relief), or remove a drained node from the cluster.
+ * The steps of the operations that change only the catalog (the cluster's metadata). There are three such operations:
+ *
+ * <ul>
+ *   <li>starting the special handling of a hot key
+ *   <li>ending that special handling
+ *   <li>removing a drained node from the cluster
+ * </ul>
  */
 final class RecordSteps implements Steps {
 

@@ -12,8 +12,10 @@ import io.elastickv.embedded.internal.placement.plan.ReplicaState;
 
 /**
  * The steps that add, remove, move and replace replicas. A new replica is always added before the old replica is
- * removed, and a leader transfers its leadership before it is removed. An operation can be rolled back until the new
- * replica becomes a voter. After that, the operation can only continue.
+ * removed. If the old replica is the leader, it transfers its leadership before it is removed.
+ *
+ * <p>An operation that adds a replica can be rolled back only until the new replica becomes a voter. From then on, the
+ * operation must continue.
  */
 final class ReplicaSteps implements Steps {
 
@@ -96,17 +98,17 @@ final class ReplicaSteps implements Steps {
             CatalogOperation operation, OfReplicas task, String node, DriverContext context, Attempt attempt) {
         ReplicaState replica = context.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
-            // The new replica has become a voter before the rollback could remove it. Completing the operation is now
-            // less work than undoing it.
+            // The rollback came too late: the new replica is already a voter. Completing the operation is now less work
+            // than undoing it.
             return added(operation, task, context);
         }
         Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
-                // A delayed request to add the replica may still take effect. The rollback is therefore complete only
-                // when the replica has stayed absent for as long as such a request is assumed to last (the settleMillis
-                // setting).
+                // The replica is absent, but a delayed request to add it may still take effect. Such a request is
+                // assumed to be in flight for at most settleMillis. The rollback is therefore complete only when the
+                // replica has stayed absent for that long.
                 yield attempt.hasSettled(context)
                                 && context.now() - context.period().seenSince(operation)
                                         >= context.settings().settleMillis()

@@ -16,8 +16,8 @@ public sealed interface Request {
      * @param nodeId the identity of the node's data directory
      * @param zone the node's failure domain, or an empty string if none is configured
      * @param version the highest {@link ClusterVersion} that the node supports
-     * @param discovers whether the node finds its peers through discovery; such a node may have been assigned an
-     *     address that another member had before
+     * @param discovers whether the node finds its peers through discovery. If so, the node's address may previously
+     *     have belonged to another member.
      */
     record Join(String name, String host, int port, String nodeId, String zone, int version, boolean discovers)
             implements Request {
@@ -48,8 +48,9 @@ public sealed interface Request {
     /**
      * Merges two adjacent shards. The shard {@code left} takes over the slots of the shard that directly follows it.
      *
-     * @param right the id of the following shard as the requester knows it, so that a retry does not merge a further
-     *     shard; or {@link CatalogOperation#NO_SHARD} to merge whichever shard follows
+     * @param right the id of the shard that directly follows {@code left}, as far as the requester knows. Naming this
+     *     shard prevents a retried request from merging yet another shard. The value {@link CatalogOperation#NO_SHARD}
+     *     merges whichever shard follows {@code left}.
      */
     record Merge(int left, int right) implements Request {
 

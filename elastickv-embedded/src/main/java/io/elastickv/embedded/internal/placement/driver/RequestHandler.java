@@ -18,7 +18,10 @@ import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Turns a {@link Request} into a catalog change or an operation, or refuses the request with a reason. */
+/**
+ * Handles a {@link Request} in one of three ways: by changing the catalog (the cluster's metadata), by starting a
+ * placement operation, or by refusing the request with a reason.
+ */
 final class RequestHandler {
 
     private static final int MAX_REPLICAS = 7;
@@ -40,9 +43,9 @@ final class RequestHandler {
     }
 
     /**
-     * Finds the running or completed operation that an earlier copy of the same request started. A requester that
-     * received no answer sends its request again. Such a retry must neither be refused nor start the operation a second
-     * time.
+     * Detects a retried request, and finds the operation that the original request started. That operation may be
+     * running or completed. A requester retries when it gets no answer. The handler must not refuse the retry, and must
+     * not start the operation a second time.
      *
      * @return the operation's id, or 0 if there is no such operation
      */
@@ -189,9 +192,10 @@ final class RequestHandler {
             }
         }
         if (known == null) {
-            // Record a join time that is later than the end of every operation in the cluster's history, even if clocks
-            // disagree. The history may contain the removal of an earlier node with the same name. If that removal had
-            // a later time than this join, it would seem to have removed the node that is joining now.
+            // The history of operations may contain the removal of an earlier node with the same name. If clocks
+            // disagree, that removal could carry a later time than this join, and the joining node would seem to have
+            // been removed. To prevent this, record a join time that is later than the end of every operation in the
+            // history.
             long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),

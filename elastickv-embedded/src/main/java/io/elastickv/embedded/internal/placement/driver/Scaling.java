@@ -11,12 +11,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Decides how many nodes the cluster should have. The decision is a pure function of the policy, the nodes, the time
- * and a {@link Memory} of earlier decisions. Each decision returns the memory to pass to the next decision.
+ * Decides how many nodes the cluster should have. The decision is a pure function of the scaling policy, the nodes, the
+ * time and a {@link Memory}, which summarizes earlier decisions. Each decision returns a new {@code Memory}, which the
+ * caller passes to the next decision.
  *
- * <p>Nodes are added or removed only after their utilization has been too high or too low continuously for a configured
- * time. The threshold for adding is well above the threshold for removing, so that adding nodes does not trigger a
- * removal, and vice versa.
+ * <p>Nodes are added only after utilization has stayed too high for a configured time. Likewise, nodes are removed only
+ * after utilization has stayed too low for a configured time. The two thresholds are far apart, so that adding nodes
+ * does not trigger a removal and removing nodes does not trigger an addition.
  */
 public final class Scaling {
 
@@ -36,13 +37,16 @@ public final class Scaling {
      * @param highSinceMillis the time since which the utilization has been too high, or {@link #NOT} if it is not too
      *     high
      * @param lowSinceMillis the time since which the utilization has been too low, or {@link #NOT} if it is not too low
-     * @param changedMillis the last time at which nodes were requested, joined or left, or {@link #NOT} if that never
-     *     happened
+     * @param changedMillis the time of the latest scaling event, or {@link #NOT} if there has been none. A scaling
+     *     event is a request for nodes, a node that joins, or a node that leaves.
      * @param askedMillis the last time at which nodes were requested, or {@link #NOT} if that never happened
      */
     public record Memory(long highSinceMillis, long lowSinceMillis, long changedMillis, long askedMillis) {
 
-        /** The value of a timestamp whose condition does not currently hold, or whose event has never happened. */
+        /**
+         * A marker that stands for "no timestamp". It means that the event in question has never happened, or that the
+         * condition in question is currently false.
+         */
         public static final long NOT = Long.MIN_VALUE;
 
         /** The memory to pass to the first decision. */
@@ -112,8 +116,8 @@ public final class Scaling {
         if (changing.isEmpty()) {
             return scaling.decide(byLoad);
         }
-        // If the cluster has fewer active nodes than its minimum, request more even while a node is draining. The
-        // draining node may be waiting for a node that can take its replicas.
+        // If the cluster has fewer active nodes than its minimum, request more nodes even while a node is draining. The
+        // drain may be stuck until a new node arrives to take the replicas.
         return !joining && active.size() < scaling.least && !within(policy.cooldown(), before.askedMillis(), now)
                 ? scaling.addMissing()
                 : new Decision(0, List.of(), changing, new Memory(Memory.NOT, Memory.NOT, now, before.askedMillis()));
@@ -196,8 +200,9 @@ public final class Scaling {
     }
 
     /**
-     * Chooses the nodes to drain. Each choice takes the most recently joined node of the zone with the most nodes.
-     * Among nodes that joined at the same time, the node with the lowest load is chosen.
+     * Chooses the nodes to drain, one at a time. Each time, the method finds the zone with the most nodes and picks the
+     * node that joined last in that zone. If several nodes joined at the same time, the method picks the node with the
+     * lowest load.
      */
     private List<String> leaving(int count) {
         List<Node> staying = new ArrayList<>(active);

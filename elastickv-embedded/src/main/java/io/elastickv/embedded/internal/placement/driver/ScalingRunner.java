@@ -72,8 +72,8 @@ public final class ScalingRunner {
     /**
      * Evaluates the policy and executes the decision. Call this method about once per second.
      *
-     * @param lately tests whether an operation finished recently; a previous leader of the catalog has already notified
-     *     the application of nodes that were removed earlier
+     * @param lately tests whether an operation finished recently. The application is notified only of recent node
+     *     removals, because a previous leader of the metadata's Raft group has already reported the older removals.
      * @param opsPerSecond the load by node name, for the nodes that have reported it recently
      * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */
@@ -88,8 +88,9 @@ public final class ScalingRunner {
         notifyReleases(catalog, lately);
         Automation automation = catalog.settings().automation();
         if (automation == Automation.OFF) {
-            // Keep the times at which nodes were last requested and last joined or left. The requested nodes may still
-            // be starting when automation is enabled again, and must not be requested twice.
+            // Remember when nodes were last requested, and when a node last joined or left. If automatic scaling is
+            // switched on again while requested nodes are still starting, these times prevent a second request for the
+            // same nodes.
             memory = new Scaling.Memory(
                     Scaling.Memory.NOT, Scaling.Memory.NOT, memory.changedMillis(), memory.askedMillis());
             reason = "automation is OFF";
@@ -132,8 +133,8 @@ public final class ScalingRunner {
 
     /**
      * Tells the application which drained nodes have been removed from the cluster. This method runs on the leader of
-     * the catalog, the Raft group that stores the cluster's metadata. The catalog records each removal, so if its
-     * leader stops before telling the application, the next leader can do so.
+     * the Raft group that stores the cluster's metadata. The metadata records each removal. If a leader stops before it
+     * has told the application, the next leader can therefore send the notification.
      */
     private void notifyReleases(CatalogState catalog, Predicate<PastOperation> lately) {
         for (PastOperation past : catalog.past()) {

@@ -15,23 +15,23 @@ import java.util.List;
 /**
  * The steps that move a contiguous range of slots into a shard of its own.
  *
- * <p>One split moves all of a shard's slots from a given slot onwards to a new shard. Giving a range of slots a shard
- * of its own therefore takes up to two splits: the first just after the range's last slot, and the second at the
- * range's first slot.
+ * <p>A single split cuts a shard at one slot, and moves everything from that slot onwards to a new shard. Isolating a
+ * range of slots therefore takes up to two splits. The first split cuts just after the range, and the second split cuts
+ * at the start of the range.
  *
- * <p>Before each split, the placement driver records in the catalog the new shard's id and epoch (the version of its
- * slot ownership). If another driver takes over, it uses the recorded values, so it creates the same shard or finds
- * that the shard already exists.
+ * <p>Before each split, the placement driver stores the new shard's id and epoch (the version number of its set of
+ * slots) in the cluster's metadata. If a driver on another node takes over, the new driver uses the stored values. The
+ * new driver therefore creates the same shard, or finds that the shard already exists.
  *
- * <p>After the splits, one shard owns exactly the requested range of slots. If the range begins at the first slot of
- * the shard that was split, it is still that shard. Otherwise it is a new shard. The last step transfers the leadership
- * of the range's shard to the node that the operation names.
+ * <p>After the splits, one shard owns exactly the requested range of slots. That shard is normally a new shard. If the
+ * range begins at the original shard's first slot, however, the original shard keeps the range. The last step transfers
+ * the leadership of the shard with the range to the operation's target node.
  */
 final class SplitSteps implements Steps {
 
     /**
-     * Returns the first slot that the next split moves to a new shard, or -1 if the shard owns exactly the range
-     * {@code run}.
+     * Returns the slot at which to split next, in order to give the range {@code run} a shard of its own. The returned
+     * slot becomes the first slot of the new shard. Returns -1 if the shard already owns exactly {@code run}.
      */
     static int cut(SlotRange owned, SlotRange run) {
         if (run.last() < owned.last()) {
@@ -41,8 +41,8 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the slot range that the operation moves into a shard of its own. The placement driver starts only split
-     * operations that name exactly one range.
+     * Returns the slot range that the operation moves into a shard of its own. There is always exactly one range,
+     * because the placement driver refuses to start any other split.
      */
     static SlotRange run(Operation.SplitShard split) {
         return split.childSlots().get(0);
@@ -180,11 +180,11 @@ final class SplitSteps implements Steps {
     }
 
     /**
-     * Returns the catalog record of the shard that a split creates. The new shard inherits its parent's preferred
-     * leader, and the times at which placement operations last finished on the parent.
+     * Returns the catalog record of the shard that a split creates. The new shard inherits two things from the original
+     * shard: the preferred leader, and the end times of the latest placement operations.
      *
-     * <p>The parent may also list hot keys, whose reads are spread over the replicas and whose writes are rate-limited.
-     * The new shard inherits the hot keys that are in its slots.
+     * <p>The new shard also inherits the original shard's hot keys, as far as these keys lie in the new shard's slots.
+     * (Hot keys get special handling: their reads are spread over the replicas and their writes are rate-limited.)
      */
     private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
         SlotRange slots = piece(at);
@@ -216,9 +216,9 @@ final class SplitSteps implements Steps {
                     }
                 });
             case REFUSED -> {
-                // The intended leader may have refused the leadership only because its node has not applied the split
-                // yet, and so has no replica of the new shard. Retry for a limited time, and then finish without
-                // transferring the leadership.
+                // The node that should lead the new shard has refused the leadership. The node may simply not have
+                // applied the split yet, and so have no replica of the new shard. Retry for a limited time, and then
+                // finish the split without transferring the leadership.
                 yield attempt.hasStalled(context.settings().settleMillis(), context.now())
                         ? StepResult.done(
                                 "the shard is split, but the leadership was not transferred: " + answer.text(),

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * step, finishes, or stays at its current step. The result is stored durably in the catalog (the cluster's metadata)
  * before the next step is executed.
  *
- * @param next creates the next step and allocates the ids that the step needs; null if the operation finishes or stays
- *     at its current step
+ * @param next a function that creates the operation's next step and allocates the ids for that step. The value is null
+ *     if the operation finishes, and also if the operation stays at its current step.
  * @param outcome the operation's outcome, or null if the operation does not finish
  * @param why the reason for the outcome
  * @param change applies additional changes to the catalog

@@ -33,9 +33,9 @@ final class StepRunner {
     }
 
     /**
-     * Discards what this driver knows about the requests that it has sent for the running operations. Afterwards, this
-     * driver acts as if it had just taken over: it assumes that an earlier request for an operation's current step may
-     * still take effect.
+     * Forgets which requests this placement driver has sent for the running operations. The driver then behaves as if
+     * it had just taken over from another driver. For each operation, the driver assumes that an earlier request for
+     * the current step may still take effect.
      */
     void forget() {
         attempts.clear();
@@ -177,9 +177,9 @@ final class StepRunner {
 
     private static boolean mayStillComplete(Steps steps, CatalogOperation operation, DriverContext context) {
         DriverSettings settings = context.settings();
-        // A half-done operation may be waiting for a node that is down. After the grace period, such a node counts as
-        // lost, and its replicas must be replaced. A replica cannot be replaced while this operation is running on its
-        // shard, so wait no longer than the grace period.
+        // A half-done operation may be waiting for a node that is down. Limit this wait to the grace period, which is
+        // the time after which a down node's replicas must be replaced. Waiting longer would block the replacement,
+        // because a shard can run only one operation at a time.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
         return steps.isHalfDone(operation) && context.now() - context.period().seenSince(operation) < maxWaitMillis;

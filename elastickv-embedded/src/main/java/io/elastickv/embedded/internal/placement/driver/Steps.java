@@ -28,8 +28,8 @@ public interface Steps {
     StepResult abort(CatalogOperation operation, DriverContext context, Attempt attempt, String why);
 
     /**
-     * Returns whether aborting the operation at its current step would leave some of its changes in place. The driver
-     * waits longer before it aborts such an operation, because the nodes involved may only be restarting. See
+     * Returns whether aborting the operation at its current step would leave some of its changes in place. If so, the
+     * placement driver waits longer before aborting, in case the nodes involved are only restarting. See
      * {@link DriverSettings#halfDoneMillis}.
      */
     default boolean isHalfDone(CatalogOperation operation) {
@@ -37,13 +37,15 @@ public interface Steps {
     }
 
     /**
-     * Cancels a request to split the shard, or to release some of its slots in a merge, if the request has not taken
-     * effect yet. Such a request is valid for only one epoch (version of the slot ownership), so this method makes the
-     * shard change its epoch. On success, the shard has a new epoch and still owns all its slots.
+     * Cancels a split request or merge request that has been sent to the shard but has not taken effect yet.
+     *
+     * <p>A split or merge request is valid for only one epoch, which is the version number of the shard's set of slots.
+     * This method cancels the request by making the shard change its epoch. On success, the shard has a new epoch and
+     * still owns all its slots.
      *
      * @param epoch the epoch that the shard would have after the pending change
-     * @return the shard's record with the new epoch, or null if the change has taken effect or the outcome is not known
-     *     yet
+     * @return the shard's record with the new epoch if the split or merge request was cancelled. The result is null if
+     *     that request has already taken effect, and also if the outcome is not known yet.
      */
     static @Nullable CatalogShard fence(CatalogShard shard, long epoch, DriverContext context) {
         Answer fenced = context.actions().fence(shard.id(), shard.epoch(), epoch);
@@ -52,9 +54,12 @@ public interface Steps {
     }
 
     /**
-     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. The step is cancelled if
-     * the shard still owns all its slots, but reports another epoch (version of the slot ownership) than its catalog
-     * record has. In that case, returns a copy of the record with the reported epoch. Otherwise returns null.
+     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. Cancelling changes the
+     * shard's epoch (a version number) but not its slots. So the step was cancelled if the shard reports the same slots
+     * as its stored record, but a different epoch.
+     *
+     * <p>If the step was cancelled, the result is a copy of the shard's record with the reported epoch. If not, the
+     * result is null.
      */
     static @Nullable CatalogShard fenced(CatalogShard shard, Ownership owned) {
         return owned.epoch() != shard.epoch() && owned.owns(shard.slots())
@@ -63,9 +68,9 @@ public interface Steps {
     }
 
     /**
-     * Returns the reason to record for a split or merge that turns out to be cancelled on the shard already (see
-     * {@link #fence}). There are two possible causes. A previous placement driver may have cancelled it, or the current
-     * driver may have cancelled it without receiving the shard's confirmation in time.
+     * Returns the explanation to record when the placement driver finds that a split or merge is already cancelled on
+     * the shard (see {@link #fence}). There are two possible causes. A previous driver may have cancelled the
+     * operation. Or the current driver cancelled it, but the shard's confirmation did not arrive in time.
      */
     static String whyFenced(CatalogOperation operation) {
         String note = operation.at().note();

@@ -1,9 +1,10 @@
 /**
- * The placement driver, which changes the catalog (the cluster's replicated record of its nodes and shards). The
- * planner proposes changes such as moving a replica or splitting a shard, and operators can request them too. The
- * {@code PlacementDriver} executes each change as an operation whose steps are stored in the catalog. The driver
- * accesses the cluster through four interfaces: {@code CatalogStore}, {@code Observations}, {@code Actions} and
- * {@code EventSink}.
+ * The placement driver, which executes changes such as moving a replica or splitting a shard. The planner proposes
+ * these changes, and operators can request them too. {@code PlacementDriver} executes each change as an operation with
+ * several steps. The steps are stored in the catalog, the cluster's replicated record of its nodes and shards.
+ *
+ * <p>The placement driver accesses the cluster through four interfaces: {@code CatalogStore}, {@code Observations},
+ * {@code Actions} and {@code EventSink}.
  *
  * <p>Large because each kind of operation has a class for its steps, and only the driver may call those classes.
  */

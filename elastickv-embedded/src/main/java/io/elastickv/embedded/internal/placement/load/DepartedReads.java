@@ -10,9 +10,10 @@ import java.util.stream.Collectors;
 /**
  * Remembers the read rates of replicas that have been removed. Not thread-safe.
  *
- * <p>A shard's read rate is the sum of its replicas' moving averages. When the leader's replica moves, the new leader's
- * average starts at zero and the old leader's average disappears, so the shard would seem to have lost its reads for
- * several seconds. This class lets the old average fade at the rate at which the new one grows.
+ * <p>A shard's read rate is the sum of its replicas' moving averages. When the leader's replica moves to another node,
+ * the old replica's average disappears, and the new replica's average starts at zero. For several seconds, the shard
+ * would seem to have lost its reads. To fill this gap, this class keeps the old average and lets it fade as fast as the
+ * new average grows.
  */
 final class DepartedReads {
 
@@ -34,7 +35,8 @@ final class DepartedReads {
     private final Map<Integer, Rates> byShard = new HashMap<>();
 
     /**
-     * Records the replicas that a node's previous report, which arrived at the given time, lists and its new one lacks.
+     * Compares two consecutive load reports of a node, and remembers the replicas that are in the previous report but
+     * missing from the new report. {@code previousMillis} is the time at which the previous report arrived.
      */
     void compare(LoadReport previous, long previousMillis, LoadReport report) {
         Set<Integer> present =
@@ -54,12 +56,18 @@ final class DepartedReads {
         byShard.values().removeIf(rates -> previousMillis - rates.atMillis > FORGOTTEN_SECONDS * 1e3);
     }
 
-    /** Returns the part of the shard's short-term read rate that no replica reports. */
+    /**
+     * Returns the short-term read rate that is still credited to the shard's removed replicas. This rate is missing
+     * from the reports of the current replicas.
+     */
     double reads(int shard, long nowMillis) {
         return byShard.getOrDefault(shard, NONE).fadedTo(nowMillis).reads;
     }
 
-    /** Returns the part of the shard's long-term read rate that no replica reports. */
+    /**
+     * Returns the long-term read rate that is still credited to the shard's removed replicas. This rate is missing from
+     * the reports of the current replicas.
+     */
     double steadyReads(int shard, long nowMillis) {
         return byShard.getOrDefault(shard, NONE).fadedTo(nowMillis).steadyReads;
     }

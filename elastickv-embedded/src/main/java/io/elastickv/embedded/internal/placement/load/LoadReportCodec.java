@@ -11,14 +11,18 @@ import java.util.List;
 
 /**
  * Encodes and decodes a {@link LoadReport} as a version byte followed mainly by varints. A replica's rates, such as its
- * reads per second, are stored in units of 0.01, and a slot's rates in units of 0.1. Each slot number is stored as the
- * difference from the previous slot number. Slots whose rates round to zero are omitted, so the size of a report
- * depends on the number of busy slots. A report with 10,000 busy slots takes 50 KB.
+ * reads per second, are stored in units of 0.01. A slot's rates are stored in units of 0.1. Each slot number is stored
+ * as the difference from the previous slot number.
  *
- * <p>The node's utilization (the fraction of its capacity in use) was added to the format later, without a new format
- * version, and older nodes must still be able to read the report. The value could not be appended, because older nodes
- * accept no data after the last replica. However, they read only two bits of each replica's flags byte. The utilization
- * is stored in the other six bits, with the same value for every replica.
+ * <p>An encoded report omits the slots whose rates round to zero, so its size depends on the number of busy slots. A
+ * report with 10,000 busy slots takes 50 KB.
+ *
+ * <p>The node's utilization (the fraction of its capacity in use) is stored in six spare bits of each replica's flags
+ * byte. Every replica carries the same value.
+ *
+ * <p>The utilization has no field of its own because it was added without a new format version, and older nodes must
+ * still read the report. Older nodes reject any data after the last replica. However, they read only two bits of each
+ * flags byte and ignore the other six.
  */
 public final class LoadReportCodec {
 

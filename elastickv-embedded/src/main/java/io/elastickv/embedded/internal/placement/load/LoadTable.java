@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * The latest load report of each node. A report remains valid for {@link #SILENT_MILLIS}. The table is kept on the node
  * that runs the placement driver, which decides where shards are placed.
  *
- * <p>When the driver moves to another node, it starts with an empty table, which the next reports fill again. The table
- * also tracks how long each shard has been cold (almost idle). Reports do not contain that duration, so it restarts
- * from zero after such a move.
+ * <p>When the placement driver moves to another node, the table on that node starts empty, and the next load reports
+ * fill it. One thing cannot be restored from the reports: how long each shard has been almost idle. The table measures
+ * this duration itself, so the duration restarts from zero after the move.
  *
  * <p>This class is thread-safe. It reads no clock, so callers pass the current time.
  */
@@ -34,7 +34,11 @@ public final class LoadTable {
      */
     public static final long SILENT_MILLIS = 5_000;
 
-    /** The fraction of the cluster's operations from which a load that starts or continues matters to the planner. */
+    /**
+     * The fraction of the cluster's operations that is large enough to matter to the planner. If a larger fraction
+     * belongs to loads that have just started, the average loads count as misleading. If all load except a smaller
+     * fraction has just stopped, the clients count as pausing.
+     */
     private static final double NOTICEABLE_SHARE = 0.05;
 
     private static final int VERSION = 1;
@@ -81,8 +85,8 @@ public final class LoadTable {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                // Accept a report with an older timestamp once the stored report has expired. After that long, the
-                // older timestamp means that the sender's clock was set back, not that the report was delayed.
+                // If the stored report has expired, accept the new report even if its timestamp is older. A report is
+                // not delayed for that long, so the older timestamp means that the sender's clock was set back.
                 && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
             if (before != null) {
@@ -129,7 +133,8 @@ public final class LoadTable {
         byNode.forEach((node, heard) -> use.put(node, heard.report.utilization()));
         trends.retain(loads);
         double started = share(loads, trendByShard, Trends.Trend.STARTED);
-        // If all load has stopped, the clients may only be pausing, and the averages remain the best guess.
+        // If the load has stopped on nearly all shards at once, the clients may only be pausing. In that case, keep the
+        // average loads, because they remain the best estimate.
         boolean paused = share(loads, trendByShard, Trends.Trend.STOPPED) > 1 - NOTICEABLE_SHARE;
         if (!paused) {
             loads.replaceAll((shard, load) -> trendByShard.get(shard) == Trends.Trend.STOPPED ? load.stopped() : load);

@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A node's report of its memory. The report is a separate message and not a part of the {@link LoadReport}. Nodes that
- * run an earlier release would reject a load report with additional fields, but they ignore a message that they do not
- * know.
+ * A node's report of its memory. The report is a separate message, not a part of the {@link LoadReport}, for
+ * compatibility with nodes of an earlier release. Those nodes would reject a load report with additional fields,
+ * whereas they simply ignore an unknown message.
  *
  * <pre>
  * version u8 = 1 | off heap u8 | heap: free zigzag, limit | process: free zigzag, limit

@@ -29,8 +29,9 @@ public final class MemoryTable {
     /**
      * Returns the planner's view of the recent reports.
      *
-     * @param loads the statistics from the load reports. Nodes of an earlier release send no memory reports, so the
-     *     size of a shard that has replicas only on such nodes is estimated from these statistics.
+     * @param loads the statistics from the load reports, which serve as a fallback. Nodes of an earlier release send no
+     *     memory reports. If all replicas of a shard are on such nodes, the shard's size is estimated from these
+     *     statistics.
      */
     public synchronized MemoryView view(Collection<ShardLoadStats> loads, long nowMillis) {
         byNode.values().removeIf(received -> nowMillis - received.atMillis > LoadTable.SILENT_MILLIS);

@@ -31,9 +31,12 @@ public record NodeLoadStats(
         long heardMillis) {
 
     /**
-     * Computes a node's load statistics from the node's report. A replica that is catching up with its leader applies
-     * writes much faster than clients send them. To leave out this temporary work, each replica's write load is
-     * multiplied by the shard's rate of client writes and divided by the rate at which the replica applies writes.
+     * Computes a node's load statistics from the node's report.
+     *
+     * <p>A replica that is catching up applies writes much faster than clients send them, and this temporary work
+     * should not count as load. Each replica's write load is therefore scaled by
+     * {@code clientWriteRate / appliedWriteRate}. For example, if a replica applies writes ten times as fast as clients
+     * send them, a tenth of its write load counts.
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */

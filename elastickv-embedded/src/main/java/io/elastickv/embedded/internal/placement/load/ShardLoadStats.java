@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The load of a shard, combined from the reports of all its replicas.
  *
- * <p>The read rate is the sum of the replicas' read rates. Write rates are not added up, because all replicas apply the
- * same writes. The shard's write rate is instead the median of the replicas' write rates. The median ignores the
- * inflated rate of a replica that has just caught up by applying minutes of writes in one second. The leader's rate
- * alone would be unreliable, because such a replica may already be the leader.
+ * <p>A shard's read rate is the sum of its replicas' read rates. Write rates are not added up, because all replicas
+ * apply the same writes.
+ *
+ * <p>A shard's write rate is the median of its replicas' write rates. A replica that has just caught up may have
+ * applied minutes of writes in one second, and the median ignores this inflated rate. Using only the leader's rate
+ * would be unreliable, because the replica that has just caught up may already be the leader.
  *
  * @param shard the shard's id
  * @param leader the name of the leader's node, or null if no replica reports that it is the leader
@@ -76,8 +78,8 @@ public record ShardLoadStats(
             bytes += reading.readBytesPerSecond();
             SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
-                // Add the per-slot write rates only if the leader reports per-slot loads. A leader deliberately omits
-                // those loads until it has identified the hot keys in the slots.
+                // Add the write rates of the individual slots only if the leader's report includes loads per slot. A
+                // leader deliberately leaves out the loads per slot until it has identified the hot keys in its slots.
                 here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
             slots = slots.plus(here);
@@ -101,8 +103,8 @@ public record ShardLoadStats(
     }
 
     /**
-     * Returns the load measurements of the replica with the median write rate, or those of the leader if fewer than
-     * three replicas have reported.
+     * Returns the measurements of the replica that has the median write rate. If fewer than three replicas have
+     * reported, returns the leader's measurements instead.
      */
     private static MeterReading writes(List<ReplicaReport> reports, LoadReport.Replica leader) {
         if (reports.size() < 3) {
@@ -115,8 +117,9 @@ public record ShardLoadStats(
     }
 
     /**
-     * Returns the time per second that applying the shard's writes takes. The time for one write varies among the
-     * replicas with what else their nodes are doing, so the median of three or more replicas is used.
+     * Returns how many nanoseconds per second one replica spends applying the shard's writes. The time per write
+     * differs between replicas, depending on the other work on their nodes. If three or more replicas have reported,
+     * this method therefore uses their median time per write.
      */
     private static double applyNanosPerSecond(List<ReplicaReport> reports, MeterReading writes) {
         double[] perWrite = reports.stream()

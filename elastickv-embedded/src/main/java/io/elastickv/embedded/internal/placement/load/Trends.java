@@ -8,9 +8,9 @@ import java.util.Map;
 /**
  * Detects shards whose load has just stopped or started. Not thread-safe.
  *
- * <p>When a hot spot moves to other slots, the moving averages show the old slots as busy for several more seconds, and
- * the planner would move their shards for nothing. This class compares two reports of a shard's leader, and computes
- * from the change of the average which rate the leader has measured between them.
+ * <p>When a hot spot moves to other slots, the moving averages show the old slots as busy for several more seconds. The
+ * planner would then move shards needlessly. To notice such a change sooner, this class compares the averages in two
+ * reports from a shard's leader. From the change in the average, it computes the actual rate between the two reports.
  */
 final class Trends {
 
@@ -24,19 +24,29 @@ final class Trends {
     /** Reports that are closer together may contain the same measurement. */
     private static final long LEAST_MILLIS = 900;
 
-    /** A load has stopped if the last rate is below this fraction of the average. */
+    /**
+     * A shard's load counts as stopped if the most recently measured rate is below this fraction of the shard's moving
+     * average.
+     */
     private static final double STOPPED_BELOW = 0.1;
 
     /**
-     * A stopped load has resumed if the last rate reaches this fraction of the average. A measurement can be half a
-     * second older than its report, which makes a stopped load appear at about half of its average.
+     * A shard's load that had stopped counts as resumed once the latest measured rate reaches this fraction of the
+     * moving average. The threshold is well above one half because of a timing error. A measurement can be half a
+     * second older than its report, and a stopped load then appears to run at about half of the average.
      */
     private static final double RESUMED_FROM = 0.75;
 
-    /** A load has started if the last rate is above this multiple of the average, as it is for about one second. */
+    /**
+     * A shard's load counts as newly started if the latest measured rate is above this multiple of the moving average.
+     * A new load stays above this threshold for about one second, until the average catches up.
+     */
     private static final double STARTED_ABOVE = 2.5;
 
-    /** If the leader serves less than this fraction of a shard's operations, its trend says nothing about the shard. */
+    /**
+     * The minimum fraction of a shard's operations that the leader must serve for its measurements to represent the
+     * shard. Below this fraction, changes in the leader's rate are ignored.
+     */
     private static final double LEAST_SHARE_OF_LEADER = 0.15;
 
     private record Sample(String node, long wallMillis, MeterReading reading, Trend trend) {}
@@ -63,7 +73,8 @@ final class Trends {
                 || (before.slots().length == 0 && before.readsPerSecond() + before.writesPerSecond() > 0)) {
             return Trend.STEADY; // The rates of the slots are unknown.
         }
-        // Only the slots that the shard still has are compared, because a split also lowers the average.
+        // Compare only the slots that the shard still owns. A split lowers the shard's average load by taking slots
+        // away, which must not be mistaken for a load that has stopped.
         double old = sum(before, slots[0], slots[slots.length - 1]);
         double average = sum(now, slots[0], slots[slots.length - 1]);
         double kept = Math.exp(-seconds / LoadMeter.FAST_SECONDS);
@@ -84,7 +95,10 @@ final class Trends {
         return sum;
     }
 
-    /** Returns the trend of a shard whose replicas together report the given rate of operations. */
+    /**
+     * Returns whether the shard's load is steady, has just stopped or has just started. {@code opsPerSecond} is the
+     * total rate that all replicas of the shard report.
+     */
     Trend of(int shard, double opsPerSecond) {
         Sample sample = byShard.get(shard);
         if (sample == null) {

@@ -8,8 +8,9 @@ public enum Automation {
     /** No operation starts automatically. The plan still lists the operations that would otherwise start. */
     OFF,
     /**
-     * Only operations that protect the data or that follow from an operator's request start automatically. These
-     * operations repair shards, apply a changed replication factor, spread replicas over zones, and drain nodes.
+     * Only two kinds of operation start automatically: operations that protect the data, and operations that follow
+     * from an operator's request. These operations repair shards, apply a changed replication factor, spread replicas
+     * over zones, and drain nodes.
      */
     REPAIRS,
     /** All operations start automatically, including splits, merges and balancing. */

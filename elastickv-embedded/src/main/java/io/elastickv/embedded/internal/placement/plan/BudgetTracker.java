@@ -27,8 +27,8 @@ final class BudgetTracker {
     }
 
     /**
-     * Returns the reason why no further move of {@code size} bytes can start, or null if the cluster-wide budgets allow
-     * one. The per-node budgets are not checked.
+     * Checks whether the cluster-wide limits allow another replica move of {@code size} bytes. Returns null if they do,
+     * or else the reason for the refusal. The limits per node are not checked.
      */
     @Nullable
     String refusesMove(long size) {

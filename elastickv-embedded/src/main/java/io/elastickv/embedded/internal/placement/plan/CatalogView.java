@@ -7,7 +7,8 @@ import java.util.List;
  *
  * @param nodes the nodes that store data
  * @param running the operations in progress
- * @param spreading the running and the remembered operations that spread load (see {@link Rule#spreadsLoad})
+ * @param spreading the operations whose purpose is to spread load, both running operations and finished operations from
+ *     the history (see {@link Rule#spreadsLoad})
  */
 public record CatalogView(
         List<NodeState> nodes,

@@ -8,19 +8,25 @@ import java.util.List;
 /**
  * Finds the nodes that may take load from a shard.
  *
- * <p>A follower of the shard can take the leadership at any time. Another node needs a copy of the data. A small shard
- * is copied within seconds, so it follows the short-term load. A large shard is copied only if the long-term load shows
- * the imbalance too. Otherwise, much data would keep following a hot spot that moves every minute.
+ * <p>A node with a follower of the shard can take load at any time, by becoming the leader. Any other node first needs
+ * a copy of the shard's data.
+ *
+ * <p>A small shard is copied within seconds, so an imbalance in the short-term load is enough to justify the copy. A
+ * large shard is copied only if the long-term load shows the imbalance too. Without this restriction, large amounts of
+ * data would chase a hot spot that moves every minute.
  */
 final class Destinations {
 
-    /** A shard counts as losing its load if its long-term load exceeds its short-term load by this factor. */
+    /** A shard's load counts as falling if its long-term average exceeds its short-term average by this factor. */
     private static final double FADING = 1.5;
 
     /**
-     * The number of rejected nodes after which the searches of a pass examine only {@link #SHORT_SEARCH} nodes. If few
-     * nodes can take a copy, for example because most are full, trying every node for every shard would take seconds in
-     * a large cluster. The most loaded nodes are handled first, so their shards get the complete search.
+     * Limits the time that one run of the planner spends searching for nodes that can take a replica. Once the run has
+     * rejected this many candidate nodes, each further search examines only {@link #SHORT_SEARCH} nodes.
+     *
+     * <p>Without a limit on the search, a large cluster in which most nodes are full would need seconds to try every
+     * node for every shard. The planner handles the most loaded nodes first, so their shards still get a complete
+     * search.
      */
     private static final int MOST_REJECTIONS = 500_000;
 
@@ -37,8 +43,8 @@ final class Destinations {
     private final List<Integer> open = new ArrayList<>();
 
     /**
-     * The nodes that have just become reachable again and have not got their leaderships back yet. Their load is low
-     * only for the moment, so they are not given more replicas.
+     * The nodes that have just become reachable again and do not yet lead their usual shards. These nodes get no
+     * additional replicas, because their load is low only until the leaderships return.
      */
     private final BitSet returning = new BitSet();
 
@@ -77,8 +83,8 @@ final class Destinations {
     }
 
     /**
-     * Returns the nodes that may take load of the shard from the node {@code from}, starting with the least loaded
-     * node. Among equally loaded nodes, followers come first.
+     * Returns the nodes to which the node {@code from} may pass the load of the shard, least loaded first. If loads are
+     * equal, nodes with a follower of the shard come before nodes without a replica.
      *
      * @param copies the maximum number of returned nodes that have no replica of the shard
      */
@@ -108,15 +114,17 @@ final class Destinations {
     }
 
     /**
-     * Returns whether the shard's load is going away, as it does after a hot spot has moved to other slots. If the load
-     * of the whole cluster has fallen, only a shard whose load has fallen much further counts.
+     * Returns whether the shard's load is dying down, for example because a hot spot has moved to other slots. If the
+     * load of the whole cluster has fallen, the result is true only if the shard's load has fallen much more than the
+     * cluster's load.
      */
     boolean isFading(int shard) {
         return shards.steadiness[shard] > FADING * Math.max(1, steadyMean / planning.meanLoad);
     }
 
     private boolean mayBeCopied(int shard) {
-        // Other nodes are overloaded only until the returning nodes lead again, which does not justify a large copy.
+        // Some nodes may have just come back and not yet lead their usual shards. Until those nodes lead again, the
+        // other nodes carry extra load. This overload is temporary and does not justify copying a large shard.
         boolean temporary = returning.cardinality() * PlanningPass.ABSENT_PART > nodes.activeCount;
         return !planning.awaitsNodes()
                 && (planning.isSmall(shard) || !temporary)

@@ -4,11 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Divides a shard's load among its leader's node and as few other nodes as are needed to end that node's overload.
+ * Divides the load of a shard whose leader is on an overloaded node. The overloaded node keeps one part, and the other
+ * parts go to as few other nodes as are needed to end the overload.
  *
- * <p>The load is distributed like water over uneven ground: the least loaded destinations are filled up to a common
- * level, and the leader's node sinks to the same level. The result is the final layout of the shard's slots, so no
- * piece has to be split again later.
+ * <p>The overloaded node passes pieces of the shard to the least loaded nodes, so that all these nodes end up with the
+ * same load. For example, with node loads of 90, 20 and 10, the pieces are 20 and 30, and each node ends up at 40. All
+ * pieces are planned at once, so no piece has to be split again later.
  */
 final class Division {
 
@@ -19,7 +20,8 @@ final class Division {
     private static final double LEAST_PIECE = 0.15;
 
     /**
-     * The pieces take at most this fraction of the shard. Instead of a larger piece, the whole shard can be shifted.
+     * The largest fraction of a shard's load that may be split off for other nodes, in total. If more has to go, the
+     * whole shard can be moved instead of being split.
      */
     private static final double MOST_TAKEN = 0.85;
 
@@ -42,7 +44,8 @@ final class Division {
             level = lower;
             count++;
         }
-        // Below the mean, the destinations' remaining capacity is needed for the load of other nodes.
+        // Do not relieve the overloaded node to below the mean load. Doing so would use up spare capacity on the
+        // receiving nodes, which is needed to relieve other nodes.
         level = Math.max(level, mean);
         List<Shift> pieces = new ArrayList<>();
         double excess = load[from] - level;

@@ -4,8 +4,8 @@ package io.elastickv.embedded.internal.placement.plan;
  * Empties draining nodes without causing requests to fail. A drain has three stages:
  *
  * <ol>
- *   <li>The node transfers all its leaderships. Transfers are cheap, and they route the clients' requests away from the
- *       node.
+ *   <li>The draining node hands the leadership of all its shards to other nodes. Leadership transfers are cheap, and
+ *       they route the clients' requests away from the draining node.
  *   <li>The node's replicas move to other nodes. A replica moves only while its shard has a quorum.
  *   <li>The node is removed from the cluster and may shut down.
  * </ol>
@@ -57,8 +57,8 @@ final class DrainRule {
     }
 
     /**
-     * Plans as many leadership transfers as possible. Returns the number of shards that the node still leads and that
-     * another replica could lead.
+     * Plans as many leadership transfers away from the draining node as possible. Returns the number of transfers that
+     * remain to be done, not counting shards that have no other replica that could lead.
      */
     private int transferLeaderships(int node) {
         int left = 0;

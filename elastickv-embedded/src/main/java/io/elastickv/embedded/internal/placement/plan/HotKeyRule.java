@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.placement.plan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts hot-key relief for a key that causes nearly all the load of a hot shard. Relief spreads the key's reads over
- * the shard's replicas and limits the key's writes. Splitting the shard would not help, because the key's whole load
- * would only move to another shard: a slot cannot be divided.
+ * Starts hot-key relief for a key that causes nearly all the load of a hot shard. Relief means that the key's reads are
+ * spread over the shard's replicas and its writes are rate-limited. A split would not help: the key belongs to a single
+ * slot, so its whole load would just move to another shard.
  *
- * <p>The relief ends when the key's share of the shard's load has fallen well below the share at which relief starts,
- * or when the shard is no longer hot.
+ * <p>The special handling of a hot key ends in either of two cases. The first case is that the shard is no longer hot.
+ * The second case is that the key's share of the shard's load has fallen well below the threshold that started the
+ * special handling.
  */
 final class HotKeyRule {
 
@@ -51,9 +52,9 @@ final class HotKeyRule {
     }
 
     /**
-     * Returns the key that causes so much of the shard's load that a split would not help, or null if there is none.
-     * The key is returned even if the cluster already treats it as a hot key, by spreading its reads over the replicas
-     * and limiting its writes.
+     * Returns the key that dominates the shard's load, or null if there is none. A key dominates if it causes so much
+     * of the load that splitting the shard would not help. It makes no difference whether the key already gets the
+     * special handling for hot keys (reads spread over the replicas, writes rate-limited).
      */
     @Nullable
     HotKey dominant(int shard) {

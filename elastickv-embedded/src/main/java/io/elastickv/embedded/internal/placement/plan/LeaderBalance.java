@@ -6,34 +6,37 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Balances the leaders across the nodes, after {@link SpreadRule} has relieved the overloaded nodes. The rule keeps
- * away from nodes among which load is being spread. It works in two stages:
+ * Balances the shards' leaders across the nodes. This planner rule runs after {@link SpreadRule}, which takes load off
+ * overloaded nodes. Nodes that are currently involved in spreading such load are skipped. The rule works in two stages:
  *
  * <ol>
- *   <li>Each shard's leadership returns to the node to which it was last transferred (the preferred node), if an
- *       election has moved it elsewhere.
- *   <li>Further transfers even out the part of each node's load that comes from leading shards, measured as a long-term
- *       average. This stage reacts to small imbalances, but must not unbalance the nodes' total loads.
+ *   <li>If an election has moved a shard's leadership away from the preferred node, the leadership is transferred back.
+ *       The preferred node is the target of the shard's latest leadership transfer.
+ *   <li>Further leadership transfers even out the work that the nodes do as leaders, measured as a long-term average.
+ *       This stage corrects even small imbalances, provided that the nodes' total loads stay balanced.
  * </ol>
  *
- * <p>In an idle cluster, the second stage balances the number of shards that each node leads instead of the load.
+ * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
+ * leads.
  *
- * <p>If the cluster has load but no node needs to be relieved of it (see {@link Shortage}), the second stage only gives
- * leaderships to nodes that lead far fewer slots than average, such as new nodes.
+ * <p>A cluster may have load although no node needs to shed any (see {@link Shortage}). In that case, the rule does not
+ * even out the leaders' load. The rule only gives more leaderships to nodes that lead far fewer slots than average,
+ * such as new nodes.
  *
- * <p>A leadership transfer is planned only if both nodes involved end up with clearly less load than the busier one had
- * before. Every transfer therefore lowers the sum of the squares of the nodes' loads. Because this sum only falls while
- * the shards' loads are constant, leaderships cannot move in a cycle.
+ * <p>Leaderships cannot move in a cycle while the shards' loads are constant. A transfer is planned only if both nodes
+ * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares
+ * of the nodes' loads, so an earlier distribution can never recur.
  */
 final class LeaderBalance {
 
     private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
-     * The minimum gain of a leadership transfer, as a fraction of the load that the transfer moves. The gain is how
-     * much the higher of the two nodes' loads falls.
+     * The minimum benefit of a leadership transfer, as a fraction of the load that the transfer moves. The benefit is
+     * {@code max(loadA, loadB)} before the transfer minus the same value afterwards, where A and B are the two nodes.
      *
-     * <p>With few shards, a good balance may be impossible, so the planner never stops looking for transfers. Without
-     * this minimum, measurement noise would then cause transfers that barely improve the balance.
+     * <p>This minimum keeps measurement noise from causing leadership transfers that barely improve the balance. The
+     * risk arises with few shards: a good balance may then be impossible, so the planner keeps looking for transfers
+     * forever.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -53,8 +56,10 @@ final class LeaderBalance {
     /**
      * The quantity that is being balanced, with its value for each node and for each shard.
      *
-     * @param gain the minimum amount by which a transfer must lower the higher value of its two nodes
-     * @param gainPart the same minimum as a fraction of the shard's cost; the larger of the two minimums applies
+     * @param gain the minimum improvement that a leadership transfer must bring. The improvement is the drop in the
+     *     maximum of the two nodes' values.
+     * @param gainPart the minimum improvement that a leadership transfer must bring, as a fraction of the shard's cost.
+     *     The transfer must reach both this minimum and {@code gain}.
      */
     private record Measure(
             double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {}
@@ -107,10 +112,12 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns whether the node's recent load from leading shards is above the mean of all nodes (if {@code high} is
-     * true) or below it (if false). The planner chooses transfers by the long-term average of this load, which may be
-     * out of date, so the recent load must confirm the imbalance. Always returns true if the kind of {@code measure} is
-     * not {@code LEADING_LOAD}.
+     * Returns whether the node's recent load confirms an imbalance that the long-term average shows. The check is
+     * needed because the long-term average may be out of date. Only the load from leading shards counts.
+     *
+     * <p>If {@code high} is true, the node's recent load must be above the mean of all nodes. If {@code high} is false,
+     * the load must be below the mean. For every kind of {@code measure} other than {@code LEADING_LOAD}, the check is
+     * skipped and the result is true.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
@@ -160,9 +167,9 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns how much a shard must contribute to {@code measure} for a transfer of its leadership away from the node
-     * to be worthwhile. This minimum is a quarter of the mean contribution of the shards that the node leads.
-     * Transferring a shard that contributes less would reroute clients without noticeably changing the load.
+     * Returns the smallest shard value, in the unit of {@code measure}, that justifies moving a shard's leadership off
+     * the node. The threshold is a quarter of the average value of the shards that the node leads. Moving a shard below
+     * the threshold would reroute clients without noticeably changing the load.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;
@@ -212,7 +219,8 @@ final class LeaderBalance {
             leaders += nodes.leaders[n];
         }
         least = leaders == 0 ? 0 : led / leaders / 4;
-        // A node gives up a leadership only if it does not become one of the nodes that need to be filled.
+        // Take a leadership from another node only if that node keeps enough to lead. Otherwise, that node would itself
+        // fall so far below the mean that it would need more leaderships.
         double kept = measure.mean / balance.leaderStart();
         while (measure.ofNode[node] < until && planning.mayTransfer()) {
             bestReduction = 0;
@@ -238,8 +246,8 @@ final class LeaderBalance {
     }
 
     /**
-     * Considers transferring the shard's leadership to the given replica, and records that transfer if it is better
-     * than the best transfer so far. In a tie, the earlier candidate wins.
+     * Evaluates a transfer of the shard's leadership to the given replica. If this transfer is better than the best
+     * candidate so far, it becomes the new best candidate. In a tie, the earlier candidate wins.
      */
     private void consider(Measure measure, int shard, int replica) {
         int from = shards.leader[shard];
@@ -289,9 +297,9 @@ final class LeaderBalance {
     }
 
     /**
-     * Transfers each shard's leadership back to the target of the shard's latest transfer (its preferred node), if that
-     * node can take the load. An election can put the leader on any replica, and this method restores the planned
-     * distribution.
+     * Transfers each shard's leadership back to the shard's preferred node, if that node can take the load. The
+     * preferred node is the target of the shard's latest leadership transfer. An election can make any replica the
+     * leader, and this method restores the planned distribution.
      */
     private void returnToPreferred() {
         for (int s = 0; s < shards.size; s++) {

@@ -56,11 +56,13 @@ final class LoadSplits {
     }
 
     /**
-     * Plans the first split of a division. A split yields two shards, so a division into many pieces first splits off
-     * half of the pieces together. Later passes then split both shards at the same time.
+     * Plans the first split of a shard that is to be divided into several pieces. One split yields only two shards, so
+     * the first split moves half of the pieces together into the new shard. Later runs of the planner then split both
+     * shards further, in parallel.
      *
-     * <p>A piece for a follower gets its leader in the same operation. A piece for any other node is moved by the next
-     * pass, which finds that the new shard fits that node.
+     * <p>How a split-off piece reaches its target node depends on that node. If the node already has a follower of the
+     * shard, the split operation also makes the node the leader of the new shard. If the node has no replica, the next
+     * run of the planner finds that the new shard fits the node, and moves it there.
      */
     void split(int shard) {
         List<Shift> all = Division.of(shard, planning, destinations);

@@ -6,9 +6,9 @@ import java.util.Map;
  * The load of all shards and the utilization of all nodes.
  *
  * @param byShard the loads by shard id; a shard without an entry has no load
- * @param useByNode the fraction of each node's capacity that is in use, from 0 to 1, or NaN if the node does not report
- *     it. A node without an entry has sent no recent report. If the map is empty, the utilization of every node is
- *     unknown.
+ * @param useByNode the fraction of each node's capacity that is in use, from 0 to 1. The value is NaN if the node's
+ *     report does not include this fraction. A node that has sent no recent report has no entry. An empty map means
+ *     that the utilization of every node is unknown.
  * @param memory the free memory of the nodes and the footprints of the shards
  * @param changing whether a noticeable part of the load has started or stopped so recently that the averages are
  *     misleading

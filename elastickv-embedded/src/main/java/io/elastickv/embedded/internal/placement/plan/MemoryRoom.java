@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * The memory that a node can still fill before it refuses writes. A node with the heap engine is limited by its heap. A
- * node with the off-heap engine is limited by the size of its process, and by its heap for the upper levels of its
- * indexes.
+ * The amount of memory that a node can still fill before it refuses writes.
+ *
+ * <p>A node that stores its data on the heap has one memory limit, the heap. A node that stores its data off-heap has
+ * two memory limits. The first is the size of the process. The second is the heap, which still holds the upper levels
+ * of the indexes.
  *
  * @param offHeap whether the node keeps its values off the heap
  * @param heap the part of the heap that is set aside for data
@@ -27,8 +29,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     private static final long PAGE_BYTES = 4096;
     private static final long MAX_SPARSE_BYTES = 3 << 20;
 
-    // Receiving a replica temporarily needs extra memory for buffers and garbage, and the amount grows with the
-    // receiver's heap. The estimate of this extra memory is at most the receiver's memory limit divided by this number.
+    // Caps the estimate of the temporary memory, for buffers and garbage, that a node needs while it receives a
+    // replica. The cap is the node's memory limit divided by this number. The cap depends on the limit because a node
+    // with a larger heap uses more temporary memory.
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
@@ -43,10 +46,10 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         /** The replica may fill the node up to its limit. Used for repairs and for moves that an operator requests. */
         NONE(0),
         /**
-         * The node's estimated memory use with the new replica may exceed the node's limit by 8 %. Used when a node
-         * that has lost its data receives a replica that it had before. The estimate is higher than the real use, and
-         * includes temporary memory for copying the replica. Without this margin, a node that was full before the loss
-         * could not get all its replicas back.
+         * Lets the estimated memory use exceed the node's limit by 8 %. This margin applies when a node has lost its
+         * data and gets one of its former replicas back. The estimate is higher than the real use, and includes
+         * temporary memory for the copy. Without the margin, a node that was full before the loss could not get all its
+         * replicas back.
          */
         OVERDRAFT(-0.08);
 
@@ -91,9 +94,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * Returns whether the node can receive a replica and still has room for new writes. The required room is a fraction
-     * of the memory that is available for data, not of the total memory. If the application itself uses most of the
-     * memory, the required room is small, so the node can still receive small replicas.
+     * Returns whether the node can receive a replica and still have room for new writes. The required room is a
+     * fraction of the memory that is available for data, not of the total memory. That way, a node whose application
+     * uses most of the memory needs little spare room, and can still receive small replicas.
      *
      * @param held the data of the replicas that the node already has
      */
@@ -108,7 +111,10 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         return new MemoryRoom(offHeap, heap.minus(heapBytes(replica)), process.minus(processBytes(replica)));
     }
 
-    /** Returns the fraction of the heap limit or of the process limit that a replica occupies, whichever is larger. */
+    /**
+     * Returns the share of the node's memory that a replica occupies. The method computes the replica's share of the
+     * heap limit and its share of the process limit, and returns the larger share.
+     */
     public double shareOf(Footprint replica) {
         return Math.max(
                 (double) heapBytes(replica) / Math.max(1, heap.limitBytes),

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the memory that each node has left once all running and planned operations have delivered their data.
  *
- * <p>Each node reports its free memory, and lists the replicas whose size it has already deducted. The node may have
- * other replicas or be about to get some, and this class subtracts their sizes from the reported free memory. A replica
+ * <p>Each node reports its free memory, together with a list of the replicas that this figure already accounts for. If
+ * the node has or will soon get a replica that is not on the list, this class subtracts the replica's size. A replica
  * that is being transferred is thus counted exactly once, however old the report is.
  *
  * <p>Memory that an operation will release is not counted as free until the node reports it as free.
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class MemoryTracker {
 
     /**
-     * A merge of two shards moves data in chunks. A node refuses writes at a certain heap usage, and the planner
-     * assumes that a chunk is smaller than that usage divided by this number. Only a chunk that consists of one large
-     * slot can be bigger, and the merge itself checks that there is enough free memory for that chunk.
+     * Used to estimate the largest chunk of data that a merge of two shards moves in one step. The estimate is the heap
+     * usage at which a node refuses writes, divided by this number. A chunk can be larger only if it consists of one
+     * large slot. For such a chunk, the merge itself checks that enough memory is free.
      */
     private static final int CHUNK_DIVISOR = 8;
 
@@ -106,10 +106,9 @@ final class MemoryTracker {
     /**
      * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor.
      *
-     * <p>A merge moves the data of the shard {@code right} into the neighboring shard, in chunks. If the node stores
-     * data on the heap, it frees the old copy of each chunk as soon as the chunk has moved. If the node stores data
-     * off-heap, it frees the old copies only when the emptied shard is deleted, so it briefly holds that shard's data
-     * twice.
+     * <p>A merge copies the data of the shard "right" into the neighboring shard, one chunk at a time. A node with
+     * on-heap storage frees each old chunk as soon as the chunk has moved. A node with off-heap storage frees the old
+     * chunks only when the emptied shard is deleted. Until then, the off-heap node holds that shard's data twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];

@@ -18,7 +18,8 @@ public record MemoryView(Map<String, Node> nodes, Map<Integer, Footprint> footpr
      * The memory of one node.
      *
      * @param room the node's free memory
-     * @param counted the shards whose replicas have already been subtracted in full from {@code room}
+     * @param counted the shards whose replicas on this node are already fully accounted for in the free memory,
+     *     {@code room}
      */
     public record Node(MemoryRoom room, Set<Integer> counted) {
 

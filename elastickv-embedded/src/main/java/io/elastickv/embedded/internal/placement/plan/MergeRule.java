@@ -7,27 +7,41 @@ import org.jspecify.annotations.Nullable;
 /**
  * Merges adjacent shards that have both been cold (almost idle) for a long time.
  *
- * <p>A hot spot that keeps moving leaves new shards behind wherever it has been, and under a background load those
- * shards never become cold. While the planner keeps splitting shards and the cluster has many more shards than it
- * started with, small shards are therefore also merged if they have had very little of the load for a minute.
+ * <p>Some shards are merged early, without ever becoming idle. A moving hot spot causes splits wherever it goes, and
+ * background load keeps the resulting shards from becoming idle. An early merge requires all of these conditions:
+ *
+ * <ul>
+ *   <li>The planner is still splitting shards.
+ *   <li>The cluster has many more shards than it started with.
+ *   <li>The shards to be merged are small, and have had very little of the load for a minute.
+ * </ul>
  *
  * <p>Two shards can merge only if they have the same replica nodes and the same leader. Pairs that already have the
- * same replica nodes are handled first. For any other pair, this class first moves the smaller shard's replicas, one at
- * a time, to the nodes of the larger shard. It then transfers the smaller shard's leadership to the node that leads the
- * larger shard. In the meantime, the placement rules that run after this class do not change either shard.
+ * same replica nodes are handled first.
+ *
+ * <p>If two shards that should merge are on different nodes, this class brings them together first. It moves the
+ * smaller shard's replicas, one at a time, to the nodes of the larger shard. It then transfers the smaller shard's
+ * leadership to the node that leads the larger shard. Meanwhile, the planner rules that run later leave both shards
+ * alone.
  */
 final class MergeRule {
 
     private static final Rule RULE = Rule.MERGE;
     private static final int SLOTS = 16384;
 
-    /** The number of shards per node, in addition to the initial shards, above which shards are merged early. */
+    /**
+     * Sets the shard count at which the planner starts to merge shards that are not yet idle. Such early merges start
+     * when the cluster has more than {@code initialShards + SPARE_SHARDS_PER_NODE * nodes} shards.
+     */
     private static final int SPARE_SHARDS_PER_NODE = 8;
 
     /** The minimum time from a split to an early merge. */
     private static final long EARLY_MILLIS = 60_000;
 
-    /** The highest load of a shard that is merged early, as a fraction of the mean load of a node. */
+    /**
+     * The highest load that a shard may have to be merged early, that is, before it has become idle. The value is a
+     * fraction of the mean load of a node.
+     */
     private static final double EARLY_SHARE = 0.1;
 
     private final PlanningPass planning;
@@ -112,7 +126,10 @@ final class MergeRule {
                 && !planning.hasPassed(planning.relief.lastSplitMillis(), settings.coldMillis());
     }
 
-    /** Returns whether the shard may be merged early because moving hot spots have left too many shards behind. */
+    /**
+     * Returns whether the shard may be merged although it is not idle. Such an early merge is allowed for a small shard
+     * with little load, when the splits for moving hot spots have created too many shards.
+     */
     private boolean isLeftBehind(int shard) {
         double cost = (shards.leadCost[shard] + shards.replicaCost[shard]) * Math.max(1, shards.steadiness[shard]);
         return hasTooManyShards()
@@ -194,7 +211,8 @@ final class MergeRule {
                 if (better
                         && !shards.isOn(stays, here)
                         && targets.fitsAmply(follows, there, size)
-                        // Keep the spread over the zones, or ZoneRule would undo the move.
+                        // The move must keep the shard's replicas spread over the zones. Otherwise, ZoneRule would undo
+                        // the move.
                         && targets.keepsZones(follows, here, there)) {
                     from = here;
                     to = there;

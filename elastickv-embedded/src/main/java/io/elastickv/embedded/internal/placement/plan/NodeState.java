@@ -12,9 +12,9 @@ import java.util.Objects;
  * @param liveness whether the node is reachable
  * @param livenessSinceMillis the time at which {@code liveness} last changed
  * @param freeBytes the number of additional bytes that the node can store, or {@link Long#MAX_VALUE} if unknown
- * @param refusedMillis the time at which an operation last failed with this node as its target, or
- *     {@link ShardStamps#NEVER}. The planner avoids the node for a while after a failure, so that it does not choose
- *     the same failing target repeatedly.
+ * @param refusedMillis the last time at which an operation with this node as its target failed, or
+ *     {@link ShardStamps#NEVER}. After such a failure, the planner avoids the node for a while instead of choosing the
+ *     same failing target again.
  */
 public record NodeState(
         String name,
@@ -40,7 +40,8 @@ public record NodeState(
         /** The node is reachable. */
         UP,
         /**
-         * The node has been unreachable for a short time. The planner neither moves its replicas nor gives it new ones.
+         * The node has been unreachable for a short time. The planner leaves the node's replicas where they are, and
+         * places no new replicas on the node.
          */
         SUSPECT,
         /** The node is unreachable. Its replicas are replaced after the grace period. */

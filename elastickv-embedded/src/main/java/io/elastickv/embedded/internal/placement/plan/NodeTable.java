@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The nodes of one planning pass, stored as one array per attribute. A node's index is its position in name order. A
- * node that is not in the catalog has the index {@link #UNKNOWN}. Loads and counts include the expected effects of
- * running and planned operations.
+ * The data about all nodes for one run of the planner, stored as one array per attribute. The arrays are ordered by
+ * node name. {@link #UNKNOWN} is the index for a node that the cluster's metadata does not list. Loads and counts
+ * already include the expected effects of running and planned operations.
  */
 final class NodeTable {
 
     static final int UNKNOWN = -1;
 
     /**
-     * How long the planner prefers other nodes for new replicas after an attempt to place a replica on a node has
-     * failed. The value is a multiple of {@link PlanSettings.Cooldowns#failureMillis}, the wait before a failed
-     * operation is retried. This leaves the planner enough time to try the other nodes.
+     * After a node has failed to take a new replica, the planner prefers other nodes for a while. That time is this
+     * constant multiplied by {@link PlanSettings.Cooldowns#failureMillis}, which is the wait before a failed operation
+     * is retried. The time is long enough for the planner to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 
@@ -29,8 +29,8 @@ final class NodeTable {
      */
     final boolean[] active;
     /**
-     * Whether the node may receive replicas. The node must be {@link #active}. If it has failed to take a replica, the
-     * wait that follows a failure must also be over.
+     * Whether the node may receive replicas. The node must be {@link #active}. In addition, a node that has failed to
+     * take a replica is excluded until the waiting period after that failure is over.
      */
     final boolean[] hostable;
     /** Whether the node recently failed to take a replica. Such a node is chosen only if no other node qualifies. */
@@ -171,9 +171,9 @@ final class NodeTable {
     }
 
     /**
-     * Returns the sum of a metric divided by the number of active nodes. The sum covers all nodes that are not
-     * permanently lost. It includes draining and temporarily unreachable nodes, because the active nodes eventually
-     * have to carry their share too.
+     * Returns the mean of a metric per active node. The sum includes every node that is not permanently lost, but is
+     * divided by the number of active nodes only. Draining and temporarily unreachable nodes are part of the sum
+     * because the active nodes will eventually have to carry their share too.
      */
     double mean(double[] metric) {
         double sum = 0;

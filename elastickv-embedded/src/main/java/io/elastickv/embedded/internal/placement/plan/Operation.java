@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change to the placement of shards and replicas. An operation may take several steps and can be resumed after any
- * step. An operation does nothing if its change has already been made. An operation is aborted if the shard's epoch
- * (the version of its slot ownership) has changed since the operation was planned.
+ * step. An operation does nothing if its change has already been made.
+ *
+ * <p>An operation is aborted if its shard's epoch has changed since the operation was planned. The epoch is the version
+ * number of the shard's set of slots.
  */
 public sealed interface Operation extends Writable {
 
@@ -28,7 +30,10 @@ public sealed interface Operation extends Writable {
     /** Returns the groups on which the operation works. At most one operation works on a group at a time. */
     List<Integer> groups();
 
-    /** Returns whether the operation adds or removes a replica on the named node, or releases that node. */
+    /**
+     * Returns whether the operation affects the named node. An operation affects a node if it adds a replica there,
+     * removes a replica there, or removes the node from the cluster.
+     */
     default boolean concerns(String name) {
         return false;
     }
@@ -84,8 +89,8 @@ public sealed interface Operation extends Writable {
     }
 
     /**
-     * Adds a replica as a learner and promotes it to a voter once it has caught up. If the node already has a learner,
-     * that learner is promoted.
+     * Adds a replica as a learner, and promotes the learner to a voter once it has caught up. If the node already has a
+     * learner of this shard, no second replica is added, and the existing learner is promoted.
      */
     record AddReplica(int shard, long epoch, String node) implements OfReplicas {
         @Override
@@ -216,9 +221,9 @@ public sealed interface Operation extends Writable {
      * Moves some of a shard's slots into a new shard on the same nodes, by means of an entry in the shard's log.
      *
      * @param childSlots the slots of the new shard; the parent keeps the remaining slots
-     * @param childLeader the preferred leader of the new shard. The leadership is transferred immediately, because a
-     *     split alone moves no load. The value is null if no other replica can lead the new shard, in which case a
-     *     replica has to be moved afterwards.
+     * @param childLeader the node that should lead the new shard. The leadership is transferred right after the split,
+     *     because a split alone moves no load. The value is null if none of the shard's followers can take the
+     *     leadership. In that case, a replica has to be moved afterwards.
      */
     record SplitShard(
             int shard,
@@ -304,7 +309,9 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Ends the hot-key relief of a key, so that its reads and writes are handled like those of any other key. */
+    /**
+     * Ends the special handling of a hot key. The key's reads and writes are then handled like those of any other key.
+     */
     record EndRelief(int shard, long epoch, int slot, Bytes key) implements OfKey {
         @Override
         public Kind kind() {
@@ -322,7 +329,7 @@ public sealed interface Operation extends Writable {
         }
     }
 
-    /** Removes a draining node that has no replicas left from the cluster, so that the node may shut down. */
+    /** Removes a draining node from the cluster once the node has no replicas left. The node may then shut down. */
     record ReleaseNode(String node) implements Operation {
         @Override
         public Kind kind() {

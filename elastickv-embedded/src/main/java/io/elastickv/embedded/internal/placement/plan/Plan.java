@@ -6,7 +6,8 @@ import java.util.List;
  * The result of a planning pass. A plan lists the operations to start and the actions that were considered but not
  * taken, each with a reason.
  *
- * @param operations the operations to start, most urgent first; the budgets hold even if all of them start at once
+ * @param operations the operations to start, most urgent first. All of them may start at once without exceeding the
+ *     limits on concurrent operations.
  * @param notDone the actions that were not taken, grouped by rule and reason
  * @param summary a one-line summary of the cluster as the planner saw it
  */

@@ -43,10 +43,10 @@ public record PlanSettings(
      *
      * @param nanosPerOp the leader's cost per operation
      * @param nanosPerByte the leader's cost per byte
-     * @param applyFactor a replica's total cost of a write, including the log, as a multiple of the time to apply the
-     *     write
-     * @param minNodeNanos the mean cost per node and second below which the cluster counts as idle and is balanced by
-     *     count
+     * @param applyFactor the factor that converts the time to apply a write into the write's total cost on a replica,
+     *     which includes the work on the log
+     * @param minNodeNanos the threshold for an idle cluster, in CPU nanoseconds per second. If the mean load per node
+     *     is lower, the planner balances the numbers of leaders and replicas instead of the load.
      */
     public record Costs(double nanosPerOp, double nanosPerByte, double applyFactor, double minNodeNanos) {
 
@@ -70,11 +70,12 @@ public record PlanSettings(
      * @param operations the maximum number of operations of all kinds
      * @param moves the maximum number of moves
      * @param movesInPerNode the maximum number of moves to one node
-     * @param movesOutPerNode the maximum number of moves that one node serves as the shard's leader
+     * @param movesOutPerNode the maximum number of concurrent replica moves for which one node, as the leader of the
+     *     shards, sends the data
      * @param bytesInFlight the maximum total size of all moves; a single move may exceed this limit
-     * @param transfersPerNodeAndMinute the number of leadership transfers per minute and active node after which
-     *     balancing transfers must wait. The limit bounds the churn when the load changes faster than the planner can
-     *     follow.
+     * @param transfersPerNodeAndMinute the limit on leadership transfers per minute, for each active node. Once the
+     *     limit is reached, transfers for balancing must wait. The limit keeps leaders from moving constantly when the
+     *     load changes faster than the planner can follow.
      */
     public record Budgets(
             int operations,
@@ -87,38 +88,44 @@ public record PlanSettings(
     /**
      * The times for which a shard is left alone after an operation.
      *
-     * @param moveMillis the time from a leadership transfer or a move of a shard until balancing may move the shard
-     *     again
-     * @param smallMoveMillis the same time for a small shard that is moved to spread load
+     * @param moveMillis how long balancing must leave a shard alone after the shard's leadership was transferred or one
+     *     of its replicas was moved
+     * @param smallMoveMillis a replacement for {@code moveMillis}, the wait between two moves of a shard, that applies
+     *     when a small shard is moved to spread load
      * @param failureMillis the time from a failed operation to the next attempt
      */
     public record Cooldowns(long moveMillis, long smallMoveMillis, long failureMillis) {}
 
     /**
-     * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile. Two
-     * thresholds are fractions of a node's capacity: a node is short of capacity from {@code scarce} upward, and can
-     * take more load up to {@code room}. The other thresholds are multiples of the mean load per node.
+     * The thresholds that determine when nodes are out of balance and when spreading their load is worthwhile.
      *
-     * @param start balancing takes load from a node that is above {@code start} times the mean, and gives load to a
-     *     node that is below the mean divided by {@code start}
-     * @param stop balancing continues until the node reaches this value; the gap to {@code start} provides hysteresis
-     * @param gain the minimum amount by which an operation must lower the higher load of its two nodes
-     * @param leaderStart the equivalent of {@code start} for the load that results from leading shards; the value is
-     *     closer to 1 because a leadership transfer moves no data
+     * <p>The thresholds {@code scarce} and {@code room} are fractions of a node's capacity. A node whose utilization is
+     * at least {@code scarce} is short of capacity. A node whose utilization is at most {@code room} can take more
+     * load. All other thresholds are multiples of the mean load per node.
+     *
+     * @param start the factor at which balancing starts. Balancing takes load from nodes above {@code mean * start},
+     *     and gives load to nodes below {@code mean / start}.
+     * @param stop the multiple of the mean load at which balancing of a node stops; the gap between this value and
+     *     {@code start} provides hysteresis
+     * @param gain the minimum improvement that an operation between two nodes must bring. The improvement is the drop
+     *     in the maximum of the two nodes' loads.
+     * @param leaderStart like {@code start}, the factor at which balancing starts, but applied only to the work that
+     *     nodes do as shard leaders. The value is closer to 1 than {@code start}, because a leadership transfer moves
+     *     no data.
      * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
      * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
      *     queue for several times its service time, and the wait grows quickly with more load.
-     * @param room the utilization up to which a node can take load from a node that is short of capacity. The value is
-     *     well below {@code scarce}, because nodes that share a machine measure the same utilization at different
-     *     instants. Without the gap, small differences between their readings would make such nodes shift load to each
-     *     other.
+     * @param room the highest utilization at which a node may still take load from a node that is short of capacity.
+     *     The value is well below {@code scarce}, the utilization that counts as short of capacity. Nodes on the same
+     *     machine measure the same utilization, with small differences in timing. Without the gap, these differences
+     *     would make such nodes shift load to each other.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
 
         /**
-         * Returns a copy with which uneven load is spread however busy the nodes are. In the copy, every node counts as
-         * busy enough to give up load, and also as idle enough to take load.
+         * Returns a copy of these thresholds that makes the planner ignore how busy the nodes are. With the copy, every
+         * node may give up load and every node may take load, so uneven load is always spread.
          */
         public Balance whateverIsInUse() {
             return new Balance(start, stop, gain, leaderStart, leaderStop, 0, 1);
@@ -134,8 +141,9 @@ public record PlanSettings(
      *     divided by their sum
      * @param minOpsPerSecond the rate below which a shard is never split because of its load
      * @param maxBytes the size above which a shard is split
-     * @param relieveShare the share of its shard's load from which a key gets hot-key relief; the shard is then not
-     *     split
+     * @param relieveShare the minimum share of a shard's load that one key must cause to be treated as a hot key. The
+     *     shard is then not split. Instead, the key's reads are spread over the replicas and its writes are
+     *     rate-limited.
      * @param endShare the share below which the relief ends
      */
     public record Splitting(
@@ -149,8 +157,8 @@ public record PlanSettings(
     /**
      * The thresholds for merges.
      *
-     * @param coldMillis the time for which both shards must have been cold, and also the minimum time from a split to a
-     *     merge
+     * @param coldMillis how long two shards must have been almost idle before they are merged. The same time must also
+     *     have passed since a shard's last split.
      * @param coldOpsPerSecond the rate below which a shard is cold
      * @param maxBytes the maximum size of the merged shard
      * @param minShards the minimum number of shards, which is the number with which the cluster was formed

@@ -9,15 +9,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one planning pass. The state consists of the plan so far and a model of the cluster as it will be once
- * all running and planned operations have completed. Each added operation updates the model that later rules see, so
- * two rules never solve the same problem.
+ * The state of one run of the planner. The state holds the plan so far and a model of the future cluster, in which all
+ * running and planned operations have completed. When a rule adds an operation to the plan, the model is updated. Later
+ * rules therefore see the problem as solved and do not solve it again.
  */
 final class PlanningPass {
 
     private static final int KINDS_OF_NOT_DONE = 64;
 
-    /** Replicas are moved for balancing while at most one node per this many active nodes is unreachable. */
+    /**
+     * Limits how many nodes may be unreachable while replicas are moved for balancing. Such moves are allowed only if
+     * {@code unreachableNodes <= activeNodes / ABSENT_PART}.
+     */
     static final int ABSENT_PART = 50;
 
     /** The size up to which a shard is copied within a few seconds. */
@@ -70,7 +73,10 @@ final class PlanningPass {
         this.shortage = new Shortage(nodes, shards, loads, settings.balance(), relief);
     }
 
-    /** Counts the transfers of the last minute. The timestamps alone show only the latest transfer of each shard. */
+    /**
+     * Counts the leadership transfers of the last minute. Each shard stores only the time of its latest transfer, so
+     * the method also counts the transfers in the history of operations.
+     */
     private int countRecentTransfers(CatalogView catalog) {
         int stamped = 0;
         for (ShardState shard : catalog.shards()) {
@@ -95,8 +101,9 @@ final class PlanningPass {
     }
 
     /**
-     * Adds an operation to the plan. If the automation setting forbids the operation, the plan lists it as not done
-     * instead. The caller must have checked that the limits in {@link #budgets} allow the operation.
+     * Adds an operation to the plan. If the {@link Automation} setting does not let the operation start automatically,
+     * the plan only lists the operation as "not done". The caller must have checked that the limits in {@link #budgets}
+     * allow the operation.
      */
     void add(Rule rule, Operation operation, String reason) {
         boolean allowed = switch (settings.automation()) {
@@ -117,8 +124,8 @@ final class PlanningPass {
 
     /** Records that an action was considered but not taken. */
     void recordNotDone(Rule rule, String subject, String reason) {
-        // The reasons that report a lack of memory differ only in their numbers. Group them as one reason, so that they
-        // do not crowd out other reasons in the plan.
+        // The plan groups skipped actions by the text of their reason. The texts about a lack of memory differ only in
+        // their numbers. Treat all these texts as one reason, so that they do not crowd out the other reasons.
         String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
@@ -150,8 +157,8 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether so many nodes are temporarily unreachable that no replica should be moved for balancing. Such
-     * nodes distort the mean load and the mean number of replicas.
+     * Returns whether balancing must postpone replica moves because too many nodes are temporarily unreachable.
+     * Unreachable nodes distort the mean load and the mean number of replicas.
      */
     boolean awaitsNodes() {
         return nodes.awaited * ABSENT_PART > nodes.activeCount;
@@ -178,9 +185,9 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the node's load stays at or below the mean load of the nodes after {@code cost} is added to it.
-     * The planner makes this check before it moves load to the node at a time when no node is short of CPU capacity. A
-     * node above the mean would have to give the load away again as soon as CPU capacity became short.
+     * Returns whether the node can take the additional load {@code cost} without exceeding the mean load of all nodes.
+     * The planner uses this check while no node is short of CPU capacity. If a node were pushed above the mean, it
+     * would have to give the load away again as soon as capacity became short.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
@@ -188,10 +195,11 @@ final class PlanningPass {
 
     /**
      * Returns whether the total loads of the nodes {@code from} and {@code to} stay close to the mean after a
-     * leadership transfer between them. The work of leading shards is only one part of a node's total load. A transfer
-     * that evens out this part could unbalance the total loads, and the planner would then immediately undo the
-     * transfer. The result is false if either node is saturated: there, every transfer costs throughput, and
-     * {@link SpreadRule} makes the transfers that are worth that cost.
+     * leadership transfer between them. Leading shards is only one part of a node's total load. If a transfer evened
+     * out this part but unbalanced the totals, the planner would immediately undo the transfer.
+     *
+     * <p>If either node has run out of CPU capacity, the result is false. On such a node, every leadership transfer
+     * costs throughput. {@link SpreadRule} decides which transfers are worth that cost.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();
@@ -212,8 +220,9 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether a rule may plan an operation on the shard. The shard must have no running or planned operation
-     * and must not be in the cooldown after a failure.
+     * Returns whether a planner rule may plan an operation on the shard. A shard is unavailable while another operation
+     * on it is running or planned. A shard is also unavailable during the waiting period that follows a failed
+     * operation.
      */
     boolean isFree(int shard) {
         return !shards.busy[shard]
@@ -238,7 +247,10 @@ final class PlanningPass {
         return hasCooled(shard, settings.cooldowns().moveMillis());
     }
 
-    /** Like {@link #hasCooled(int)}, for spreading load, which uses a shorter cooldown for small shards. */
+    /**
+     * Returns whether the waiting period after the shard's last move has ended, so that the shard may move again to
+     * spread load. Unlike {@link #hasCooled(int)}, this method uses a shorter waiting period for small shards.
+     */
     boolean hasCooledForLoad(int shard) {
         return isSmall(shard) ? hasCooled(shard, settings.cooldowns().smallMoveMillis()) : hasCooled(shard);
     }

@@ -3,16 +3,18 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * The nodes among which load is being spread at the moment. These are the nodes with a replica of a shard that has
- * recently been split, transferred or moved because of its load.
+ * The set of nodes that are currently involved in spreading load. A node is involved if it has a replica of a shard on
+ * which a load-spreading operation ran recently. Such an operation is a split, a leadership transfer or a replica move.
  *
- * <p>Spreading a hot spot takes several operations. Once it has begun, it continues among these nodes under easier
- * conditions than those under which it began, and optional work, such as evening out replica counts, keeps away from
- * these nodes.
+ * <p>Spreading a hot spot takes several operations, so the planner treats the nodes involved specially until the work
+ * is finished. First, the thresholds for moving more load between these nodes are easier to meet than at the start.
+ * Second, optional work, such as evening out replica counts, avoids these nodes.
  */
 final class Relief {
 
-    /** The time after an operation for which the spreading counts as going on. */
+    /**
+     * How long after the end of a load-spreading operation its nodes still count as being involved in spreading load.
+     */
     private static final long LASTING_MILLIS = 10_000;
 
     private final NodeTable nodes;
@@ -68,7 +70,11 @@ final class Relief {
         return node != NodeTable.UNKNOWN && involved[node];
     }
 
-    /** Returns whether a change to the shard that involves the node {@code to} would compete with the relief. */
+    /**
+     * Returns whether moving the shard's leadership or a replica to the node {@code to} would interfere with load
+     * spreading that is in progress. The result is true if {@code to} or the shard's leader is involved in the
+     * spreading.
+     */
     boolean isDisturbedBy(int shard, int to) {
         return involves(shards.leader[shard]) || involves(to);
     }

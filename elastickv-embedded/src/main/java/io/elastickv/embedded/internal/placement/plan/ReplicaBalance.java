@@ -5,11 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Evens out the number of replicas per node, as far as that is possible without unbalancing the load. The rule prefers
- * small replicas with little load, and keeps away from nodes among which load is being spread.
+ * Evens out the number of replicas per node, as far as that is possible without unbalancing the load. This planner rule
+ * prefers to move small replicas with little load. The rule skips nodes that are currently involved in spreading the
+ * load of an overloaded node.
  *
- * <p>A move never spreads a shard's replicas less evenly over the zones. A replica is moved only if all replicas of its
- * shard are healthy. Each move lowers the higher replica count of its two nodes, so replicas cannot move in a cycle.
+ * <p>The rule moves a replica only if all replicas of the shard are healthy, and only if the shard stays as evenly
+ * spread over the zones as before. Each move lowers the maximum of the two nodes' replica counts, so replicas cannot
+ * move in a cycle.
  */
 final class ReplicaBalance {
 
@@ -21,7 +23,10 @@ final class ReplicaBalance {
      */
     private static final double BASE_BYTES = 64 << 20;
 
-    /** The time after load has been spread for which moves that involve saturated nodes wait. */
+    /**
+     * After an operation has spread load, this rule waits for this long before it moves replicas to or from nodes that
+     * have run out of CPU capacity.
+     */
     private static final long POSTPONED_MILLIS = 600_000;
 
     private final PlanningPass planning;
@@ -77,9 +82,9 @@ final class ReplicaBalance {
     /**
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
-     * <p>A small {@code difference} (below 2) is raised by 1, but to no more than 2. Adding 1 ensures that a node may
-     * always have one replica more or less than the mean. Without the cap of 2, even a node with no replicas could be
-     * within the tolerance and receive none.
+     * <p>The tolerance is normally {@code difference}. If {@code difference} is below 2, the tolerance is
+     * {@code min(difference + 1, 2)} instead. The added 1 lets every node have one replica more or fewer than the mean.
+     * The cap of 2 keeps a node without any replicas from counting as balanced and never receiving a replica.
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));
@@ -174,8 +179,11 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether the move must wait because it would take CPU time from a saturated node soon after load has been
-     * spread. A move to a node with very few replicas and very little load, such as a new node, does not wait.
+     * Returns whether a replica move must be postponed. A move is postponed if load was spread recently and the move
+     * would use CPU time on a node that has none to spare.
+     *
+     * <p>A replica move is never postponed if its target has very few replicas and very little load, as a new node
+     * does.
      */
     private boolean mustWait(int shard, int to) {
         Shortage shortage = planning.shortage;
@@ -186,9 +194,9 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether a move leaves the nodes' loads acceptable. Normally, the loads of both the source node and the
-     * target node must stay close to the mean load. If {@link Shortage} finds that no node needs to shed load, the only
-     * condition is that the target's load stays at or below the mean.
+     * Returns whether the nodes' loads would be acceptable after a replica move. Normally, the source node and the
+     * target node must both stay close to the mean load. If no node needs to shed load (see {@link Shortage}), the
+     * check is simpler: the target node must not exceed the mean load.
      */
     private boolean sparesLoad(int shard, int from, int to) {
         double cost = shards.costOn(shard, from);
@@ -222,8 +230,8 @@ final class ReplicaBalance {
     }
 
     /**
-     * Sorts the active nodes in ascending order of their replica count. Draining nodes are omitted, because
-     * {@link DrainRule} moves all replicas off them.
+     * Sorts the active nodes by their number of replicas, fewest first. Draining nodes are left out, because
+     * {@link DrainRule} takes care of their replicas.
      */
     private void sort() {
         List<Integer> order = new ArrayList<>();

@@ -5,8 +5,8 @@ package io.elastickv.embedded.internal.placement.plan;
  *
  * @param node the name of the replica's node
  * @param voter true for a voter, false for a learner
- * @param caughtUp whether the replica lacks at most the leader's newest entries, so that it could take over the
- *     leadership without a pause
+ * @param caughtUp whether the replica is up to date enough to take over the leadership without a pause; only the
+ *     leader's newest log entries may be missing
  */
 public record ReplicaState(String node, boolean voter, boolean caughtUp) {
 

@@ -8,9 +8,9 @@ import java.util.List;
  * Keeps every shard at the replication factor. The rule replaces replicas on lost nodes, adds missing replicas and
  * removes surplus replicas. The rule also promotes or removes learners that an earlier operation left behind.
  *
- * <p>A replica on a node that is down still counts toward the replication factor until a grace period has passed, so
- * restarting a node moves no data. A new replica becomes a voter before the old replica is removed. The shards that are
- * closest to losing their quorum are repaired first.
+ * <p>Restarting a node moves no data, because the replicas on a node that is down are replaced only after a grace
+ * period. When a replica is replaced, the new replica becomes a voter before the old replica is removed. The shards
+ * that are closest to losing their quorum are repaired first.
  */
 final class ReplicationRule {
 
@@ -164,9 +164,14 @@ final class ReplicationRule {
     }
 
     /**
-     * Removes a surplus follower of the shard. A follower on an unreachable node is the first choice, and a follower on
-     * a node that is being drained is the second. Among otherwise equal followers, the method picks one in the zone
-     * with the most replicas of the shard, and then the one on the most heavily loaded node.
+     * Removes a surplus follower of the shard. The follower is chosen by these criteria, from most to least important:
+     *
+     * <ul>
+     *   <li>The follower's node is unreachable.
+     *   <li>The follower's node is being drained.
+     *   <li>The follower is in the zone that has the most replicas of the shard.
+     *   <li>The follower's node has the highest load.
+     * </ul>
      */
     private void removeOneOf(int shard, int present) {
         int worst = -1;

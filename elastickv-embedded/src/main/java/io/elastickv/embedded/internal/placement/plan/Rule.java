@@ -12,19 +12,22 @@ public enum Rule {
     /** Moves first the leaderships and then the replicas off a draining node. */
     DRAIN(true),
     /**
-     * Starts and ends relief for a hot key, which is a single key with a high load. Splitting the shard cannot divide
-     * such a load. Relief spreads the key's reads over the replicas and limits its writes.
+     * Starts and ends the special handling of a hot key, which is a single key with a high load. The key's reads are
+     * spread over the replicas, and its writes are rate-limited. A split would not help, because a split cannot divide
+     * the load of one key.
      */
     HOT_KEY(false),
     /** Splits a shard that is too hot or too large. */
     SPLIT(false),
     /**
-     * Merges adjacent shards that have been almost idle for a long time, or that run on the same nodes with the same
-     * leader and so gain nothing from being separate.
+     * Merges two adjacent shards in either of two cases. In the first case, both shards have been almost idle for a
+     * long time. In the second case, the shards have the same replica nodes and the same leader, so keeping them
+     * separate spreads no load.
      */
     MERGE(false),
     /**
-     * Returns leaderships to their preferred nodes, and evens out how much each node leads, if necessary by a split.
+     * Transfers each shard's leadership back to its preferred node, and evens out the work that the nodes do as
+     * leaders. If transfers alone cannot even out this work, the rule splits a shard.
      */
     LEADER_BALANCE(false),
     /** Transfers leaderships and moves replicas from overloaded nodes to nodes with spare capacity. */
@@ -43,7 +46,10 @@ public enum Rule {
         return repair;
     }
 
-    /** Returns whether the initiator of an operation, as the catalog records it, is a rule that spreads load. */
+    /**
+     * Returns whether {@code initiator} names a rule that spreads load. The argument is the name that the cluster's
+     * metadata records as the initiator of an operation.
+     */
     public static boolean spreadsLoad(String initiator) {
         return SPLIT.name().equals(initiator) || LOAD_BALANCE.name().equals(initiator);
     }

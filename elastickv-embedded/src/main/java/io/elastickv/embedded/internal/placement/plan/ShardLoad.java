@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.placement.plan;
 import java.util.List;
 
 /**
- * The load of a shard. The rates are exponentially weighted moving averages of one-second windows. They cover a few
- * seconds unless stated otherwise.
+ * The load of a shard. Each rate is measured once per second and smoothed with an exponentially weighted moving
+ * average. Unless stated otherwise, the average covers a few seconds.
  *
  * @param opsPerSecond the rate of reads and writes
- * @param steadyOpsPerSecond the same rate, averaged over about 30 seconds; the planner starts expensive operations only
- *     when both averages agree
+ * @param steadyOpsPerSecond the operations per second, averaged over about 30 seconds. The planner starts an expensive
+ *     operation only if both this average and the short-term average call for it.
  * @param writesPerSecond the rate of writes, which is included in {@code opsPerSecond}
  * @param bytesPerSecond the rate of bytes read and written
  * @param applyNanosPerSecond the time that one replica spends applying log entries, in nanoseconds per second

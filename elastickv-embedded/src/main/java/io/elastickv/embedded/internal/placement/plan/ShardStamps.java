@@ -1,8 +1,9 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * The times at which each kind of operation last finished on a shard. The times are in milliseconds on the planner's
- * clock, or {@link #NEVER}. The catalog stores these times, so that cooldowns survive a change of the catalog's leader.
+ * The times at which each kind of placement operation last finished on a shard. Each time is in milliseconds on the
+ * planner's clock, or is {@link #NEVER}. The planner uses the times to pause between operations on the shard. The times
+ * are stored in the cluster's metadata, so the pauses remain in force when the planner moves to another node.
  *
  * @param transferredMillis the time of the last leadership transfer
  * @param movedMillis the time of the last change to the shard's replicas
@@ -14,9 +15,8 @@ public record ShardStamps(
         long transferredMillis, long movedMillis, long splitMillis, long mergedMillis, long failedMillis) {
 
     /**
-     * The time of an event that never happened. The value is so far in the past that any waiting period after the event
-     * is over. It is still far enough from {@link Long#MIN_VALUE} that subtracting it from the current time does not
-     * overflow.
+     * The timestamp of an event that never happened. The value lies so far in the past that every waiting period after
+     * the event is over. The value is not {@link Long#MIN_VALUE}, because {@code now - NEVER} must not overflow.
      */
     public static final long NEVER = Long.MIN_VALUE / 4;
 

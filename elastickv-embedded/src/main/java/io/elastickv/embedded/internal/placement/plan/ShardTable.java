@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The shards of one planning pass, stored as one array per attribute. A shard's index is its position in id order.
- * Nodes are represented by their indices in the {@link NodeTable}.
+ * The data about all shards for one run of the planner, stored as one array per attribute. The arrays are ordered by
+ * shard id. Where an attribute refers to a node, the value is the node's index in the {@link NodeTable}.
  */
 final class ShardTable {
 

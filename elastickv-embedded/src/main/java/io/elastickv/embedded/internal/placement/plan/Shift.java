@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * A way to shift the load of a shard, or of a part of the shard, from one node to another. If the node {@code to} has a
- * replica of the shard, only the leadership passes to that node. Otherwise the replica moves, and with it the
- * leadership if the replica leads.
+ * A proposal to shift all or part of a shard's load from one node to another. If the node {@code to} already has a
+ * replica of the shard, only the leadership is transferred. If not, the replica on {@code from} moves to {@code to}. A
+ * replica that is the leader takes the leadership with it.
  *
  * @param shard the shard's index
  * @param from the node that gives up load
@@ -12,7 +12,10 @@ package io.elastickv.embedded.internal.placement.plan;
  */
 record Shift(int shard, int from, int to, double part) {
 
-    /** The effort of a leadership transfer, in which the other efforts are measured. */
+    /**
+     * The effort of a leadership transfer. This effort is the unit in which the efforts of replica moves and splits are
+     * expressed.
+     */
     private static final double TRANSFER_EFFORT = 1;
 
     /** The effort of moving an empty replica, which takes a snapshot and three changes of the group's members. */
@@ -21,7 +24,10 @@ record Shift(int shard, int from, int to, double part) {
     /** Moving this many bytes counts as much as one leadership transfer. */
     private static final double BYTES_PER_EFFORT = 16 << 20;
 
-    /** A split is quick, but the additional shard makes the batches of its nodes smaller for a long time. */
+    /**
+     * The effort of a split, where a leadership transfer counts as 1. The split itself is quick but has a lasting cost:
+     * with one more shard, the nodes process requests in smaller, less efficient batches.
+     */
     private static final double SPLIT_EFFORT = 6;
 
     boolean copiesData(ShardTable shards) {
@@ -33,7 +39,10 @@ record Shift(int shard, int from, int to, double part) {
         return part * (copiesData(shards) ? shards.costOn(shard, from) : shards.leadCost[shard]);
     }
 
-    /** Returns how much the shift lowers the sum of the squares of the nodes' loads, relative to its effort. */
+    /**
+     * Returns the benefit of this shift divided by its effort. The benefit measures how much more even the nodes' loads
+     * become, as the reduction in the sum of their squares.
+     */
     double worth(NodeTable nodes, ShardTable shards) {
         double effort = copiesData(shards)
                 ? MOVE_EFFORT + part * shards.state(shard).sizeBytes() / BYTES_PER_EFFORT

@@ -1,42 +1,54 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Determines whether spreading load is worthwhile. Client operations are logged, sent and applied in batches. Splitting
- * a shard or spreading its load over more nodes makes these batches smaller, so each operation costs more. Spreading
- * therefore pays off only if one node has run out of CPU capacity while another node has spare capacity. A node's share
- * of the operations does not show how much CPU capacity the node has left.
+ * Determines whether spreading load over more nodes is worthwhile. Client operations are logged, sent and applied in
+ * batches. Spreading a shard's load makes these batches smaller, so each operation costs more. Spreading therefore pays
+ * off only if one node has run out of CPU capacity while another node has spare capacity.
  *
- * <p>Normally, a shard is split to spread load only if its leader's node is short of CPU capacity. Moving whole shards
- * is less restricted: while any node is short of capacity, shards may also move between the other nodes, to make room
- * for that node's shards. This helps, for example, if a shard must keep its replicas in different zones and the only
- * nodes that it may move to are already busy.
+ * <p>The decision to spread load needs each node's CPU utilization, because a node's share of the operations does not
+ * show how much capacity the node has left.
  *
- * <p>A node with few requests handles them in small batches, which can use up its CPU capacity although the node could
- * handle far more requests in larger batches. Once load is being spread among some nodes (see {@link Relief}), those
- * nodes therefore count as having spare capacity whatever their utilization is, and their shares of the load decide.
+ * <p>Normally, a shard is split to spread load only if its leader's node is short of CPU capacity.
  *
- * <p>If a node's load report does not include its CPU utilization, the node counts both as short of capacity and as
- * having spare capacity, so that only its share of the load matters.
+ * <p>Whole shards may move as soon as any node is short of CPU capacity, even between two nodes that are not short.
+ * Such a move makes room for the shards of the overloaded node. For example, the zone rules may allow an overloaded
+ * node's shard to go only to nodes that are already busy.
  *
- * <p>A node that has sent no load report counts neither as short of capacity nor as having spare capacity. Reports are
- * missing shortly after a placement driver has started, because they do not all arrive at once.
+ * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
+ * inefficient batches, and it could handle far more requests in larger batches. A node that is already involved in
+ * spreading load (see {@link Relief}) therefore counts as having spare capacity, whatever its utilization is. For such
+ * a node, only its share of the load matters.
  *
- * <p>If every shard's load is roughly proportional to its number of slots, the nodes' loads differ only because the
- * slots are distributed unevenly. In that case, the planner gives each node, including a new node, its fair share even
- * if no node is short of capacity.
+ * <p>A node's load report may lack the CPU utilization. Such a node may both give up load and take load, and the
+ * planner decides only by the node's share of the total load.
+ *
+ * <p>A node that has sent no load report is treated neutrally: it does not count as short of capacity, and it does not
+ * count as having spare capacity. Reports are missing shortly after a placement driver has started, because the nodes'
+ * first reports arrive at different times.
+ *
+ * <p>CPU capacity is ignored if every shard's load is roughly proportional to its number of slots. In that case, the
+ * nodes' loads differ only because some nodes have more slots than others. The planner then gives every node, including
+ * a new node, its fair share, even if no node is short of capacity.
  */
 final class Shortage {
 
-    /** A shard is unusually hot if its share of the load exceeds its share of the slots by this factor. */
+    /**
+     * A shard counts as unusually hot if its share of the cluster's load is more than this factor times its share of
+     * all slots.
+     */
     private static final double STANDS_OUT = 1.5;
 
     /**
-     * A saturated node that carries less than this fraction of the mean load is busy with other work, so it cannot take
-     * more load by working in larger batches.
+     * The minimum load, as a fraction of the mean load, at which a node with a busy CPU is assumed to be able to take
+     * more requests by using larger batches. If a node carries less load and its CPU is still busy, other work is using
+     * the CPU, and larger batches would not help.
      */
     private static final double LEAST_ELASTIC = 0.4;
 
-    /** The loads of fewer shards than this say too little about how the load is distributed over the slots. */
+    /**
+     * The minimum number of shards that is needed to judge whether the load is spread evenly over the slots. The loads
+     * of fewer shards give too coarse a picture.
+     */
     private static final int LEAST_PARTS = 4;
 
     private final double scarce;
@@ -57,8 +69,10 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // Nodes that share a resource measure nearly the same utilization. The gap to the busiest node rules them out.
-        // Only nodes above the mean load count as the busiest node, because only those nodes give up load.
+        // Compute the highest utilization at which a node may still take load. A receiver must be clearly less utilized
+        // than the busiest node. This excludes nodes that share a resource with the busiest node, because they measure
+        // nearly the same utilization. Only nodes above the mean load are candidates for the busiest node, because only
+        // those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
@@ -70,22 +84,27 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // Decide whether this node's load is a reason to move load. A node that is short of CPU capacity counts
-            // only if it carries more than the mean load. If it carries less, its shortage has another cause, which
-            // moving load would not fix.
+            // Decide whether this node gives the planner a reason to move load. A node that is short of CPU capacity is
+            // a reason only if it carries more than the mean load. If the node carries less, something else is using
+            // its CPU, and moving load would not fix that.
             //
-            // A node that does not report its CPU utilization counts unless its load is far below the mean. For such
-            // nodes, the planner evens out even small differences in the load that comes from leading shards.
+            // If a node does not report its CPU utilization, the node is a reason to move load unless its load is far
+            // below the mean. The threshold is this low because, for such nodes, the planner evens out even small
+            // differences in the work of leading shards.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
     }
 
     /**
-     * Returns whether each shard's load is roughly proportional to its number of slots. The result is false if a
-     * shard's share of the load exceeds {@link #STANDS_OUT} times its share of the slots, or if it exceeds both one
-     * node's fair share and {@code 1 / LEAST_PARTS}. Both the short-term and the long-term average of the load are
-     * checked.
+     * Returns whether each shard's load is roughly proportional to its number of slots. The method checks both the
+     * short-term and the long-term average load. The result is false if any shard's share of the total load is too high
+     * in one of these ways:
+     *
+     * <ul>
+     *   <li>The share is more than {@link #STANDS_OUT} times the shard's share of the slots.
+     *   <li>The share is more than {@code 1 / min(activeCount, LEAST_PARTS)}.
+     * </ul>
      */
     private static boolean isSpreadBySlots(ShardTable shards, int activeCount) {
         double slots = 0;
@@ -122,16 +141,16 @@ final class Shortage {
     }
 
     /**
-     * Returns true if no node's load is a reason to move shards or leaderships. The planner then balances the numbers
-     * of slots and replicas per node instead of the load.
+     * Returns true if no node needs to shed load. In that case, the planner does not balance the load. It balances the
+     * numbers of slots and replicas per node instead.
      */
     boolean isNowhere() {
         return nowhere;
     }
 
     /**
-     * Returns whether the node's utilization could double without making the node short of capacity. The utilization
-     * can double if one event loop has to do the work of two, as after a merge of two shards.
+     * Returns whether the node would still have enough CPU capacity if its utilization doubled. A merge of two shards
+     * can double the utilization, because one event loop then does the work that two event loops did before.
      */
     boolean couldDouble(int node) {
         return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());

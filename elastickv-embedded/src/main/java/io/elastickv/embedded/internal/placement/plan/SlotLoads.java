@@ -82,7 +82,10 @@ public final class SlotLoads {
         }
     }
 
-    /** Returns whether no slot with a known load lies before or after the given ranges, which must be ascending. */
+    /**
+     * Returns whether all slots with a known load lie between the start of the first range and the end of the last
+     * range. The ranges must be in ascending order.
+     */
     boolean isWithin(List<SlotRange> ranges) {
         return slots.length == 0
                 || (slots[0] >= ranges.get(0).first()

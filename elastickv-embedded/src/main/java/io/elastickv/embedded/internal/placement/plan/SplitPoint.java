@@ -8,14 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The slots that a split moves to the new shard, and the methods that choose them.
  *
- * <p>A slot with more than half of the shard's load becomes a shard of its own. If there is no such slot, the shard is
- * cut in two at the slot boundary that divides the load most evenly. A heavily loaded slot near the middle can make
- * every such cut too uneven. In that case, the shard is cut in two places, and the new shard gets the slots between the
- * two cuts.
+ * <p>To divide a shard's load, the first of these three options that applies is used:
  *
- * <p>A replica stores its data in buckets of 256 slots each. If a cut falls inside a bucket, both shards share that
- * bucket's hash table. Where the exact part of the load matters little, a cut between two buckets is therefore
- * preferred.
+ * <ul>
+ *   <li>If one slot has more than half of the shard's load, that slot becomes a shard of its own.
+ *   <li>The shard is cut once, at the slot boundary that divides the load most evenly.
+ *   <li>If every single cut is too uneven, the shard is cut twice, and the new shard gets the slots between the cuts. A
+ *       heavily loaded slot near the middle can make this necessary.
+ * </ul>
+ *
+ * <p>A replica stores its data in buckets of 256 slots, each with one hash table. If a split cuts through a bucket, the
+ * two resulting shards share that bucket's hash table. A cut between two buckets avoids the sharing, and is preferred
+ * when the load need not be divided exactly.
  *
  * @param childSlots the slots of the new shard
  * @param part the new shard's fraction of the load, from 0 to 1
@@ -27,12 +31,15 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     static final int SLOTS_OF_BUCKET = 256;
 
     /**
-     * How much greater the {@link #imbalance} of a split between storage buckets may be than that of the most even
-     * split.
+     * The extra {@link #imbalance} that is accepted in order to split a shard between two storage buckets, compared
+     * with the most even split.
      */
     private static final double BORDER_ALLOWANCE = 0.1;
 
-    /** A single cut is preferred to two cuts if it misses the wanted part by at most this fraction of that part. */
+    /**
+     * The tolerance for splitting a shard with one cut instead of two cuts. One cut is used if the load that it splits
+     * off differs from the desired load by at most this fraction of the desired load.
+     */
     private static final double GOOD_ENOUGH = 0.1;
 
     /** Returns the difference between the loads of the two parts, as a fraction of the total load. */
@@ -41,8 +48,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Chooses a split that divides the load evenly or isolates a dominant slot. Returns null if every split is more
-     * uneven than {@code maxImbalance} or if the slots' loads are unknown.
+     * Chooses a split by load. The split either divides the load evenly or gives a dominant slot a shard of its own.
+     * Returns null if the slots' loads are unknown. Also returns null if every split is more uneven than
+     * {@code maxImbalance}.
      */
     static @Nullable SplitPoint byLoad(List<SlotRange> slots, SlotLoads loads, double maxImbalance) {
         int[] slot = flatten(slots);
@@ -109,8 +117,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Chooses a split that gives the new shard about the fraction {@code part} of the load, or that isolates a slot
-     * with more than half of the load. Returns null if no range of slots comes close to that fraction.
+     * Chooses a split that gives the new shard about the fraction {@code part} of the load. Alternatively, the split
+     * can give a slot that has more than half of the load a shard of its own. Returns null if no range of slots comes
+     * close to {@code part}.
      */
     static @Nullable SplitPoint ofPart(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);
@@ -131,7 +140,7 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
         return Math.abs(best.part - part) <= part / 2 ? best : null;
     }
 
-    /** Returns the position between two slots before which the load is closest to {@code load}. */
+    /** Returns the cut position at which the total load of the slots before the cut is closest to {@code load}. */
     private static int nearestCut(double[] before, double load) {
         int cut = 1;
         for (int i = 2; i < before.length - 1; i++) {
@@ -169,8 +178,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Uses a sliding window to find the range of consecutive slots whose load is closest to the fraction {@code part}
-     * of the shard's load. Returns the split that moves this range to the new shard, or {@code best} if that is closer.
+     * Uses a sliding window to find the range of consecutive slots whose share of the shard's load is closest to
+     * {@code part}. Returns the split that moves this range to the new shard. If the existing candidate {@code best} is
+     * closer to {@code part}, returns {@code best} instead.
      */
     private static SplitPoint window(int[] slot, double[] before, double part, SplitPoint best) {
         double total = before[slot.length];

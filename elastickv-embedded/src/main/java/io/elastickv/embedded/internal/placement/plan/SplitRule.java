@@ -1,27 +1,30 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Splits shards that are too large, and splits shards to even out how much each node leads. The splits that relieve an
- * overloaded node belong to {@link SpreadRule}.
+ * Splits shards for two reasons: because a shard is too large, or to even out the work that the nodes do as leaders.
+ * Splits that take load off an overloaded node are planned by {@link SpreadRule} instead.
  *
- * <p>If each node leads only a few shards, distributing whole shards cannot give the nodes equal loads. In that case, a
- * part of one shard is split off and gets its leader on a less loaded node. Such a split waits until no other placement
- * operation is running or planned. It is not made on a saturated node, where only the total load matters and every
- * additional shard makes the batches smaller.
+ * <p>If each node leads only a few shards, moving whole shards cannot give the nodes equal loads. In that case, this
+ * rule splits off a part of one shard and lets a less loaded node lead the new shard. The split waits until no other
+ * placement operation is running or planned.
+ *
+ * <p>A node that has run out of CPU capacity gets no split for evening out leaders. On such a node, only the total load
+ * matters, and every additional shard makes the request batches smaller and less efficient.
  */
 final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * Decides whether two nodes are evened out by a leadership transfer or by a split. To even them out, half of the
-     * difference between their loads has to move. If that amount is at least this constant times the load of leading
-     * one shard, no split is needed: {@link LeaderBalance} can transfer the leadership of that whole shard instead.
+     * The threshold for evening out two nodes with a leadership transfer instead of a split. The load to move is half
+     * of the difference between the nodes' loads. If {@code loadToMove >= LEAST_FOR_TRANSFER * loadOfLeadingTheShard},
+     * the whole shard is about small enough to move. {@link LeaderBalance} can then transfer its leadership, and no
+     * split is needed.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * The minimum fraction of the cluster's load that must be work that only shard leaders do. Below this fraction,
-     * evening out that work between nodes is not worth a split. The fraction can be almost zero if most of the load
-     * consists of reads of a hot key that all replicas serve.
+     * A split to even out the leaders' work is made only if leader-only work is at least this fraction of the cluster's
+     * load. Below this fraction, the split would gain too little. For example, there is almost no leader-only work if
+     * the load is mostly reads of a hot key that all replicas serve.
      */
     private static final double LEAST_LED = 0.25;
 
@@ -53,17 +56,17 @@ final class SplitRule {
     }
 
     /**
-     * Returns true if the shard's replica {@code i} could lead a part that is split off and is on a node with spare
-     * capacity.
+     * Returns whether the shard's replica {@code i} could lead a new shard that is split off. The replica must be able
+     * to lead, and its node must have spare capacity.
      */
     private boolean couldRelieve(int shard, int i) {
         return planning.couldLead(shard, i) && planning.shortage.leavesRoomOn(shards.node(shard, i));
     }
 
     /**
-     * Uses a split to even out the load that nodes carry as shard leaders. The method splits a shard whose leader is on
-     * the node with the highest such load. The part that is split off gets its leader on another node that has a
-     * replica of the shard. That part is sized to carry half of the load difference between the two nodes.
+     * Splits one shard to even out the work that the nodes do as leaders. The method finds the node with the most
+     * leader work, and splits a shard that this node leads. Another node with a replica of that shard then leads the
+     * new shard. The new shard is sized to carry half of the difference between the two nodes' loads.
      */
     private void splitForEvenness() {
         double mean = nodes.mean(nodes.steadyLead);
@@ -178,9 +181,8 @@ final class SplitRule {
 
     /**
      * Returns the node that should lead the new shard after a split, or {@link NodeTable#UNKNOWN} if no node qualifies.
-     * The method chooses the least loaded node that has a follower of the original shard. A node qualifies only if its
-     * load plus the load of leading the new shard is at most the current load of the node that leads the original
-     * shard.
+     * The method chooses the least loaded node that has a follower of the original shard. With the work of leading the
+     * new shard added, that node's load must not exceed the current load of the original leader's node.
      */
     private int chooseChildLeader(int shard, double part) {
         int leader = shards.leader[shard];

@@ -7,30 +7,39 @@ import org.jspecify.annotations.Nullable;
 /**
  * Spreads load from overloaded nodes to nodes with spare capacity, by leadership transfers, replica moves and splits.
  *
- * <p>The rule repeatedly takes the most loaded node, and chooses the {@link Shift} that evens out the most load for the
- * least effort. All three kinds of operation compete in this choice, so a shard is split only if shifting whole shards
- * is clearly worse, and a shard without load is never chosen.
+ * <p>The rule repeatedly takes the most loaded node and compares all ways to take load off it: leadership transfers,
+ * replica moves and splits. It chooses the {@link Shift} that evens out the most load for the least effort. As a
+ * result, a shard is split only if moving whole shards is clearly worse. A shard without load is never chosen.
  *
- * <p>One pass plans the complete layout. If a budget delays a move or a transfer, the rule still expects that
- * operation's effect. It therefore waits for the operation instead of planning a worse operation that could start
- * immediately.
+ * <p>One run of the planner works out the complete target layout. A limit on operations may keep a chosen move or
+ * transfer from starting now. The rule then continues planning as if that operation had happened. It thus waits for the
+ * good operation instead of starting a worse operation immediately.
  *
- * <p>Every shift clearly lowers the higher load of its two nodes, and thus the sum of the squares of all loads. Under a
- * constant load, the rule therefore comes to rest.
+ * <p>Under a constant load, the rule eventually stops moving load. Each shift of load between two nodes clearly lowers
+ * the maximum of their loads. Each shift therefore also lowers the sum of the squares of all nodes' loads, and that sum
+ * cannot fall forever.
  */
 final class SpreadRule {
 
     private static final Rule RULE = Rule.LOAD_BALANCE;
 
-    /** The weight of a shift that overloads its destination, which then has to pass some load on. */
+    /**
+     * The factor that lowers the score of a load shift if the shift would overload the receiving node. Such a shift is
+     * less attractive, because the receiver then has to pass some load on.
+     */
     private static final double OVERSHOOT_WEIGHT = 0.25;
 
-    /** The weight of splitting a shard that no node could carry. Shifting other shards cannot avoid that split. */
+    /**
+     * The factor that raises the score of a split if the shard has more load than any single node should carry. Such a
+     * split is unavoidable, because moving other shards cannot solve the problem.
+     */
     private static final double UNAVOIDABLE_WEIGHT = 10;
 
     /**
-     * The number of delayed shifts after which a pass leaves each node at its first delayed shift. Planning thousands
-     * of shifts that cannot start would take seconds in a large cluster.
+     * Limits how many postponed operations one run of the planner works out. An operation is postponed if a limit on
+     * moves or transfers keeps it from starting now. Beyond this number, the rule stops planning for a node at the
+     * node's next postponed operation. Planning thousands of operations that cannot start would take seconds in a large
+     * cluster.
      */
     private static final int MOST_DELAYED = 64;
 
@@ -46,7 +55,8 @@ final class SpreadRule {
     private final BitSet overloaded = new BitSet();
 
     /**
-     * The nodes that had so little load when the pass began that they get load even from nodes that are not overloaded.
+     * The nodes that had very little load when this run of the planner began. These nodes may receive load even from
+     * nodes that are not overloaded.
      */
     private final BitSet underloaded = new BitSet();
 
@@ -132,7 +142,8 @@ final class SpreadRule {
     }
 
     private @Nullable Shift bestShift(int from) {
-        // Shifting much less than the node's average shard would disturb clients without a noticeable effect.
+        // Ignore shards with much less load than the average shard on this node. Moving them would disturb clients
+        // without noticeably lowering the node's load.
         double least = nodes.load[from] / Math.max(1, shards.countOn(from)) / 4;
         boolean mayDivide = isOverloaded(from) && planning.shortage.isOn(from);
         boolean waits = mayDivide && waitsForOtherShards(from, least);
@@ -170,8 +181,8 @@ final class SpreadRule {
     }
 
     /**
-     * Returns whether one of the node's loaded shards cannot be shifted at the moment, but soon. Shifting that shard
-     * later may make a split unnecessary.
+     * Returns whether the node has a shard with significant load that cannot move now but can move soon. Waiting for
+     * that shard may make a split unnecessary.
      */
     private boolean waitsForOtherShards(int node, double least) {
         for (int i = 0; i < shards.countOn(node); i++) {
@@ -183,7 +194,10 @@ final class SpreadRule {
         return false;
     }
 
-    /** Returns the worth of shifting a whole shard, or 0 if the shift is not allowed. */
+    /**
+     * Returns the score (benefit per effort) of shifting a whole shard's load to another node, or 0 if the shift is not
+     * allowed.
+     */
     private double worthOfWhole(Shift shift) {
         double load = shift.load(shards);
         double after = nodes.load[shift.to()] + load;
@@ -198,7 +212,10 @@ final class SpreadRule {
         return shift.worth(nodes, shards) * (overshoots ? OVERSHOOT_WEIGHT : 1);
     }
 
-    /** Plans the shift of a whole shard. Returns false if a budget delays the shift. */
+    /**
+     * Plans the leadership transfer or replica move that shifts a whole shard's load. Returns false if a limit on
+     * operations keeps the shift from starting now.
+     */
     private boolean shiftWhole(Shift shift) {
         int shard = shift.shard();
         String refusal = refusalOf(shift);

@@ -81,8 +81,7 @@ final class Targets {
     }
 
     /**
-     * Returns how full a node is: its replica count divided by the mean replica count, plus its load divided by the
-     * mean load.
+     * Returns a score for how full a node is: {@code replicaCount / meanReplicaCount + load / meanLoad}.
      */
     double fill(int node) {
         double byCount = nodes.replicas[node] / meanReplicas;
@@ -91,8 +90,8 @@ final class Targets {
 
     /** Returns whether the node is eligible for a replica of the shard. */
     boolean fits(int shard, int node, long size) {
-        // The free disk space must be twice the shard's size, because a new replica writes its next checkpoint before
-        // it deletes the snapshot that it fetched from another replica.
+        // The node needs free disk space of twice the shard's size. A new replica first fetches a snapshot from another
+        // replica, then writes a checkpoint of its own, and only then deletes the snapshot.
         return nodes.hostable[node]
                 && nodes.freeBytes[node] / 2 >= size
                 && !shards.isOn(shard, node)

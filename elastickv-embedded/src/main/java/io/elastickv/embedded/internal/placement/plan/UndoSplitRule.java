@@ -4,10 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Undoes splits that do not spread any load. If two adjacent shards have had the same leader and the same replica nodes
- * for a long time, they put their load on the same nodes as a single shard would. Two such shards are less efficient
- * than one, because each of them replicates its share of the writes in smaller batches. This rule therefore merges
- * them.
+ * Merges shards whose split does not spread any load. The rule looks for two adjacent shards that have had the same
+ * leader and the same replica nodes for a long time. These shards load the same nodes as a single shard would. They are
+ * also less efficient than a single shard, because each of them replicates its writes in smaller batches.
  *
  * <p>The rule does not merge shards whose leader's node is busy. On a busy node, two shards have the advantage that
  * they can run on two threads (event loops).
@@ -60,9 +59,16 @@ final class UndoSplitRule {
     }
 
     /**
-     * Returns whether the shard is a candidate for a merge that undoes a split. A candidate is one of the two halves of
-     * an earlier split, and still receives requests. The split must be long past, as must the shard's latest leadership
-     * transfer, replica change and aborted placement operation. The node that leads the shard must not be overloaded.
+     * Returns whether the shard is a candidate for a merge that undoes a split. A candidate meets all of these
+     * conditions:
+     *
+     * <ul>
+     *   <li>The shard is one of the two halves of a split that happened long ago.
+     *   <li>The shard still receives requests.
+     *   <li>For a long time, the shard has had no leadership transfer, no replica change and no aborted placement
+     *       operation.
+     *   <li>The node that leads the shard is not overloaded.
+     * </ul>
      */
     private boolean isAtRest(int shard) {
         ShardState state = shards.state(shard);

@@ -1,10 +1,15 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Detects the moments in which the reported loads are misleading. Around a split, some replicas still report the old
- * shard while others already report both parts, so load is counted twice or not at all. During an election, the work of
- * leading the shard belongs to no node. A load that has just started is far above its average. Decisions at such a
- * moment would cause needless operations.
+ * Detects moments at which the reported loads are misleading, so that planning would cause needless operations. There
+ * are three such moments:
+ *
+ * <ul>
+ *   <li>Around a split, some replicas still report the old shard while other replicas already report both parts. Load
+ *       is then counted twice or not at all.
+ *   <li>During an election, the work of leading the shard is not counted for any node.
+ *   <li>Just after a load has started, the actual load is far above the reported average.
+ * </ul>
  */
 final class UnsettledLoads {
 

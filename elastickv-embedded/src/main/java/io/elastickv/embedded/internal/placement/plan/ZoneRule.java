@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 /**
- * Spreads the replicas of each shard over the zones. A replica moves if its zone holds at least two more of the shard's
- * replicas than another zone in which a node can take the replica.
+ * Spreads the replicas of each shard over the zones. A replica moves from zone A to zone B if A holds at least two more
+ * of the shard's replicas than B. Zone B must have a node that can take the replica.
  */
 final class ZoneRule {
 
@@ -63,9 +63,11 @@ final class ZoneRule {
     }
 
     /**
-     * Returns the node that should give up its replica of the shard, chosen from the zone with the most replicas.
-     * Within that zone, a follower is chosen before the leader, and a more heavily loaded node before a less loaded
-     * one. Returns {@link NodeTable#UNKNOWN} if no zone has two replicas or a replica's node is unknown.
+     * Returns the node that should give up its replica of the shard. The node comes from the zone with the most
+     * replicas. Within that zone, followers are preferred to the leader, and then nodes with more load are preferred.
+     *
+     * <p>The result is {@link NodeTable#UNKNOWN} if every zone has at most one replica of the shard, and also if the
+     * node of some replica is unknown.
      */
     private int crowded(int shard) {
         int best = NodeTable.UNKNOWN;
