@@ -15,9 +15,9 @@ import java.util.function.LongSupplier;
 import org.jgroups.JChannel;
 
 /**
- * A replication engine that runs subclasses of jgroups-raft's {@code RAFT} and {@code ELECTION} protocols in a JGroups
- * stack. The subclasses correct safety defects, so nodes with the unmodified protocols cannot join. Pass an instance to
- * {@link Elastickv#replication}:
+ * A replication engine that is based on the jgroups-raft library. The engine runs subclasses of jgroups-raft's
+ * {@code RAFT} and {@code ELECTION} protocols, which correct safety defects of the originals. A node that runs the
+ * unmodified protocols cannot join the cluster. Pass an instance to {@link Elastickv#replication}:
  *
  * <pre>{@code
  * ElastickvNode node = Elastickv.builder()
@@ -36,34 +36,37 @@ import org.jgroups.JChannel;
  *
  * <h2>Members</h2>
  *
- * <p>All nodes name the same <em>founding members</em>, also after members have been added or removed. The cluster
- * forms when all founding members have met for the first time. From then on, a majority of the current members is
- * enough. A node that is not a member receives the data and serves requests, but does not vote until it is added. On
- * the default stack, start such a node with {@link Elastickv#join(String...) join} instead of seeds:
+ * <p>The <em>founding members</em> are the nodes with which the cluster first forms. Every node must be configured with
+ * the same list of founding members, even after members have been added or removed. The cluster forms when all founding
+ * members are in contact for the first time. From then on, a majority of the current members is enough.
+ *
+ * <p>A node that is not a member receives the data and serves requests, but does not vote until it is added as a
+ * member. On the default JGroups stack, start such a node with {@link Elastickv#join(String...) join} instead of seeds:
  *
  * <pre>{@code
  * node.admin().addReplica(0, "d", Duration.ofMinutes(5));
  * node.admin().removeReplica(0, "a", Duration.ofSeconds(30));
  * }</pre>
  *
- * <p>A {@linkplain Elastickv#storageless() storage-less} node only forwards requests. It learns the members from the
- * cluster, so the names that it passes to {@link #members} do not matter, except that its own name must not be among
- * them.
+ * <p>A {@linkplain Elastickv#storageless() storage-less} node stores no data and only forwards requests. Such a node
+ * learns the members from the cluster. You may therefore pass any names to {@link #members} on that node, except the
+ * node's own name.
  *
  * <p>The methods of {@link ClusterAdmin} that split, merge or balance shards are not available with this engine.
  *
  * <h2>Network</h2>
  *
- * <p>By default, the node runs a TCP stack on the builder's address and finds the other nodes through the builder's
- * seeds. {@link Elastickv#tls} and {@link Elastickv#sharedSecret} secure the default stack. To use other protocols,
- * pass a JGroups configuration to {@link #stack}, or a channel to {@link #channel}. Such a stack must provide its own
- * encryption, and the builder's TLS settings are refused.
+ * <p>By default, the node runs a JGroups TCP stack on the address that is set on the builder, and finds the other nodes
+ * through the builder's seeds. {@link Elastickv#tls} and {@link Elastickv#sharedSecret} secure this default stack.
+ *
+ * <p>To use other JGroups protocols, pass a JGroups configuration to {@link #stack}, or a channel to {@link #channel}.
+ * Your own stack must provide its own encryption. The node refuses to start if TLS is set on the builder as well.
  *
  * <p>{@link Elastickv#start()} throws an {@link IllegalArgumentException} if the builder has a setting that this engine
  * cannot honor, such as {@link Elastickv#scaling}.
  *
- * <p>Instances are immutable and thread-safe. An instance without a {@linkplain #channel channel} can start any number
- * of nodes.
+ * <p>Instances are immutable and thread-safe. One instance can be used to start any number of nodes, unless the
+ * instance was given an existing {@linkplain #channel JGroups channel}.
  */
 public final class JGroupsRaft extends ReplicationEngine {
 
@@ -102,9 +105,11 @@ public final class JGroupsRaft extends ReplicationEngine {
 
     /**
      * Returns an engine that builds its channel from a JGroups XML configuration. The configuration contains the
-     * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft. On a
-     * TCP transport, the engine also sets {@code tcp_nodelay}, and gives a per-destination bundler one thread for each
-     * member.
+     * transport, discovery, failure detection and group membership. The engine adds the protocols of jgroups-raft.
+     *
+     * <p>If the configuration has a TCP transport, the engine changes two of the transport's settings. The engine
+     * enables {@code tcp_nodelay}. If the transport uses JGroups' per-destination bundler, the engine also gives the
+     * bundler one sender thread for each member.
      *
      * @param xmlResourceOrFile the path of a file or, if there is no such file, the name of a class path resource
      * @return a new engine with the other settings of this engine
@@ -115,9 +120,11 @@ public final class JGroupsRaft extends ReplicationEngine {
     }
 
     /**
-     * Returns an engine that runs on the application's channel. The protocols of jgroups-raft run in a fork stack. A
-     * connected channel must have {@code FORK} at the top of its stack. The engine adds {@code FORK} to an unconnected
-     * channel, and connects the channel to the {@link #clusterName}.
+     * Returns an engine that runs on the application's existing JGroups channel. The protocols of jgroups-raft run in a
+     * fork stack, which is a private branch of the channel that JGroups' {@code FORK} protocol provides.
+     *
+     * <p>If the channel is already connected, it must have {@code FORK} at the top of its stack. If the channel is not
+     * connected yet, the engine adds {@code FORK} and connects the channel to the {@link #clusterName}.
      *
      * <p>The node never disconnects or closes the channel. Close the node before the channel. After the node has been
      * closed, a new node can start on the same channel.
@@ -132,8 +139,11 @@ public final class JGroupsRaft extends ReplicationEngine {
 
     /**
      * Returns an engine that connects its channel to the JGroups cluster with the given name. All nodes must use the
-     * same name. The default is {@code "elastickv"}. On the application's {@link #channel}, the name is also the ID of
-     * the fork stack, so stores with different names can share a channel.
+     * same name. The default is {@code "elastickv"}.
+     *
+     * <p>If the engine runs on the application's own {@link #channel}, the name is also the ID of the store's fork
+     * stack (its private branch of the channel). Several stores can therefore share one channel if they have different
+     * names.
      *
      * @param name the name of the JGroups cluster
      * @return a new engine with the other settings of this engine
@@ -143,7 +153,10 @@ public final class JGroupsRaft extends ReplicationEngine {
         return new JGroupsRaft(settings.withClusterName(Objects.requireNonNull(name, "clusterName")));
     }
 
-    /** Sets the clock that measures how long a founding member has listened for other nodes. For tests only. */
+    /**
+     * Sets the clock that times the wait of a founding member before it forms a new cluster. During this wait, the
+     * member listens for the nodes of an existing cluster. For tests only.
+     */
     JGroupsRaft foundingClock(LongSupplier nanos) {
         return new JGroupsRaft(settings.withFoundingClock(nanos));
     }

@@ -23,7 +23,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that data moves between the engines through a backup, and not through a data directory. */
+/** Tests that a backup can move data between the two replication engines, and that reusing a data directory cannot. */
 final class BackupBetweenEnginesIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -45,7 +45,8 @@ final class BackupBetweenEnginesIT {
             change(builtIn.node(0), "built-in");
             builtIn.node(0).backups().exportTo(first, PATIENCE);
         }
-        // Tokens are based on the clock. Each cluster's clock is further behind, so only the backup keeps them rising.
+        // Fencing tokens are derived from the clock, and each new cluster in this test has a clock that is further
+        // behind. The tokens can therefore keep rising only if the backup carries them over.
         try (LocalCluster jgroups = behind(JGroupsTestEngine.cluster(), 1)) {
             int follower = (jgroups.awaitLeaderOf(0) + 1) % 3;
             jgroups.node(follower).backups().importFrom(first, ImportMode.INTO_EMPTY, PATIENCE);

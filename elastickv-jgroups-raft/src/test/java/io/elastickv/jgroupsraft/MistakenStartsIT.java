@@ -24,7 +24,10 @@ class MistakenStartsIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
 
-    /** Long enough for a node that has finished listening for other nodes to found a cluster. */
+    /**
+     * How long a test waits to see whether a node founds a cluster. The time is enough for a node that has already
+     * finished listening for other nodes.
+     */
     private static final Duration FOUNDING = Duration.ofSeconds(2);
 
     private final AtomicLong foundingNanos = new AtomicLong();
@@ -38,12 +41,19 @@ class MistakenStartsIT {
                 .hasMessageContaining(reason);
     }
 
-    /** Returns an engine whose only founding member keeps listening until {@link #assertDoesNotFound} is called. */
+    /**
+     * Returns an engine for a cluster with a single founding member. Before founding a cluster, that member listens for
+     * other nodes for a while. With this engine, the listening lasts until {@link #assertDoesNotFound} is called.
+     */
     private JGroupsRaft listeningFounder(String name) {
         return JGroupsRaft.members(name).foundingClock(foundingNanos::get);
     }
 
-    /** Waits until the node has noticed the mistake, ends its listening, and checks that it founds no cluster. */
+    /**
+     * Checks that a misconfigured node founds no cluster. The method first waits until the node reports the mistake. It
+     * then ends the period in which the node listens for other nodes, after which the node would normally found a
+     * cluster.
+     */
     private void assertDoesNotFound(ElastickvNode node, String reason) {
         await().atMost(PATIENCE).untilAsserted(() -> assertNotReady(node, Duration.ofMillis(10), reason));
         foundingNanos.set(Duration.ofHours(1).toNanos());

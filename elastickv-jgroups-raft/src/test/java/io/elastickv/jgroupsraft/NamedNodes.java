@@ -86,7 +86,10 @@ final class NamedNodes implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** Waits until {@code observer} is in contact with the other nodes, which may happen after they are ready. */
+    /**
+     * Waits until {@code observer} is in contact with the other nodes. A node can report that it is ready before this
+     * contact exists.
+     */
     void awaitContact(String observer, String... others) {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(get(observer).cluster().nodes())

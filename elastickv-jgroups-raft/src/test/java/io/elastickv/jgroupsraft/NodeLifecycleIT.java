@@ -101,7 +101,8 @@ class NodeLifecycleIT {
             }
             nodes.stop("a");
 
-            // The founder listens for only a second, so its clock stands still in case the machine stalls.
+            // A founding member listens for an existing cluster for only one second. Stop its clock, so that it cannot
+            // found a new cluster just because the test machine stalls.
             ElastickvNode a = nodes.start(nodes.builder("a", "a")
                     .replication(JGroupsRaft.members("a").foundingClock(() -> 0))
                     .dataDirectory(directory.resolve("empty")));
@@ -172,7 +173,8 @@ class NodeLifecycleIT {
             long term = leader.raft().status().term();
 
             nodes.stop("a");
-            // The closed node can have seen the next term only if the election began while the node was still running.
+            // Check that the node handed over its leadership while closing. It can have seen the next term only if the
+            // election began before the node stopped.
             assertThat(leader.raft().status().term()).isGreaterThan(term);
             assertThat(nodes.get("b").store().get(KEY)).isPresent();
         }

@@ -26,7 +26,8 @@ class NodeStatusIT {
         try (LocalCluster cluster = JGroupsTestEngine.cluster().nodes(3).startAndAwaitReady()) {
             cluster.store(0).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
             int follower = (cluster.awaitLeaderOf(0) + 1) % 3;
-            // The node must start with the wrong clock, because it would notice a jump by itself.
+            // Restart the node with the wrong clock. If the clock jumped while the node was running, the node would
+            // notice the jump by itself.
             cluster.stop(follower);
             cluster.setClockOffset(follower, Duration.ofHours(1));
             ElastickvNode ahead = cluster.restart(follower);

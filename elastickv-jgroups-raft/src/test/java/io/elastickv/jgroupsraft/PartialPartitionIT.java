@@ -16,7 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests a cut between the leader and one other member, while the third member reaches both. */
+/**
+ * Tests a partial network partition: the leader and one other member cannot reach each other, while the third member
+ * reaches both.
+ */
 final class PartialPartitionIT {
     private static final Bytes KEY = Bytes.utf8("key");
 

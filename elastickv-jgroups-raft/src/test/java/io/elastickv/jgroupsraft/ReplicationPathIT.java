@@ -29,7 +29,8 @@ final class ReplicationPathIT {
 
     @BeforeAll
     static void startCluster() {
-        // The engine is not named here, because the shared tests do not name it either.
+        // Deliberately do not select the replication engine here. The tests that this module shares with the default
+        // engine do not select it either.
         cluster = LocalCluster.builder()
                 .storage(StorageEngine.OFF_HEAP)
                 .requestTimeout(PATIENCE)

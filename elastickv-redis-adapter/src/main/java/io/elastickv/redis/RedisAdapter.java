@@ -32,11 +32,12 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The adapters of a cluster find each other through node attributes. Each adapter publishes its address in the
- * attribute {@code redis.address}, or in {@code redis.tls-address} if it uses TLS.
+ * <p>Each adapter must know the addresses of the cluster's other adapters. An adapter therefore publishes its address
+ * as an attribute of its node, which the other nodes can read. The attribute is {@code redis.address} without TLS, and
+ * {@code redis.tls-address} with TLS.
  *
- * <p>Closing an adapter closes its connections but not its node. Close the adapter before the node. This class is
- * thread-safe.
+ * <p>Closing an adapter closes the client connections, but leaves the Elastickv node running. Close the adapter before
+ * the node. This class is thread-safe.
  */
 public final class RedisAdapter implements AutoCloseable {
 
@@ -173,14 +174,17 @@ public final class RedisAdapter implements AutoCloseable {
 
         /**
          * Defines a user. The rules have the syntax of the Redis command {@code ACL SETUSER} without selectors, for
-         * example {@code "on >secret ~app:* +@all -@dangerous"}. Once any user is defined, the user {@code default} is
-         * disabled unless it is also defined or has a {@link #password}.
+         * example {@code "on >secret ~app:* +@all -@dangerous"}.
+         *
+         * <p>Defining any user disables the built-in user {@code default}. To keep {@code default} enabled, define it
+         * with this method too, or set a {@link #password}.
          *
          * @param name the user's name
          * @param rules the user's rules, separated by spaces
          * @return this builder
-         * @throws IllegalArgumentException if the name is invalid or already defined, a rule is invalid, or a password
-         *     contains an unresolved placeholder. The message gives the position of the rule but never its text.
+         * @throws IllegalArgumentException if the name is invalid or already defined. Also thrown if a rule is invalid,
+         *     and if a password contains an unresolved placeholder. The message gives the position of the rule but
+         *     never its text.
          */
         public Builder user(String name, String rules) {
             User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
@@ -206,13 +210,13 @@ public final class RedisAdapter implements AutoCloseable {
         /**
          * Enables TLS. The port then accepts only TLS 1.2 and 1.3. By default, the port uses plain text.
          *
-         * <p>The supplier is called once by {@link #start()}, which fails if the supplier throws. It is then called for
-         * each connection, so certificates can change without a restart. The supplier runs on the connection threads,
-         * so it must be thread-safe and fast.
+         * <p>{@link #start()} calls the supplier once, and fails if the supplier throws. After that, the adapter calls
+         * the supplier for each new connection, so certificates can change without a restart. The supplier runs on the
+         * connection threads, so it must be thread-safe and fast.
          *
-         * <p>The supplier may be the node's {@code Tls} object. If that object requires a DNS name
-         * ({@code Tls.requireName}) and {@link #requireClientCertificates} is set, the adapter accepts only clients
-         * whose certificate contains that name.
+         * <p>You can pass the node's {@code Tls} object as the supplier. That object may require a DNS name in
+         * certificates ({@code Tls.requireName}). If {@link #requireClientCertificates} is also set, the adapter then
+         * accepts only clients whose certificate contains the required name.
          *
          * @param contexts supplies the context with the adapter's key and the trusted certificates
          * @return this builder
@@ -224,7 +228,7 @@ public final class RedisAdapter implements AutoCloseable {
 
         /**
          * Sets whether clients must present a certificate that the {@link #tls} context trusts. The default is false. A
-         * certificate allows a client to connect, but does not select the client's user.
+         * trusted certificate only allows the client to connect. It does not log the client in as any Redis user.
          *
          * @param value true to require client certificates
          * @return this builder
@@ -300,11 +304,12 @@ public final class RedisAdapter implements AutoCloseable {
          * stops reading the client's commands until the client reads replies. The default is one sixteenth of the
          * maximum heap size, but at least 32 MiB.
          *
-         * <p>Many clients send a whole pipeline before they read any reply. If the replies exceed this limit, such a
-         * client cannot make progress and is disconnected after five minutes.
+         * <p>Many clients send a whole pipeline of commands before they read any reply. If the replies exceed the
+         * buffer limit, such a client gets stuck: the adapter has stopped reading, and the client is still trying to
+         * send. The adapter disconnects a stuck client after five minutes.
          *
-         * <p>Values that are still being fetched from the store do not count toward the limit. Each client can have up
-         * to {@link #maxPipeline} commands that are fetching values.
+         * <p>The buffer limit does not cover values that the adapter is still fetching from the store. For each client,
+         * up to {@link #maxPipeline} commands can be fetching values at the same time.
          *
          * @param value the limit in bytes
          * @return this builder
@@ -333,8 +338,8 @@ public final class RedisAdapter implements AutoCloseable {
          * Binds the port and starts serving clients.
          *
          * @return the running adapter, which the caller must close
-         * @throws java.io.UncheckedIOException if the address cannot be bound, for example because the port is in use,
-         *     or the ACL file cannot be read
+         * @throws java.io.UncheckedIOException if the ACL file cannot be read, or if the address cannot be bound (for
+         *     example because the port is in use)
          * @throws IllegalArgumentException if settings contradict each other, the ACL file is invalid, or no user is
          *     enabled
          */

@@ -7,11 +7,12 @@
  * <ul>
  *   <li>All values are strings. Commands for other data types and for publish/subscribe are unknown commands. Commands
  *       that load or run a script return an error.
- *   <li>{@code MGET}, {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} accept keys in different slots and
- *       treat each key independently. {@code MSET}, {@code MSETNX}, {@code RENAME}, {@code RENAMENX} and {@code COPY}
- *       are atomic, so they fail with {@code CROSSSLOT} unless their keys share a slot.
- *   <li>All keys of a transaction, including the watched keys, must share a slot. A command that accesses more than its
- *       own keys, such as {@code SCAN}, is rejected in a transaction.
+ *   <li>{@code MGET}, {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} accept keys in different slots, and
+ *       treat each key independently. In contrast, {@code MSET}, {@code MSETNX}, {@code RENAME}, {@code RENAMENX} and
+ *       {@code COPY} are atomic and need all their keys in one slot. With keys in different slots, these five commands
+ *       fail with {@code CROSSSLOT}.
+ *   <li>All keys of a transaction, including the watched keys, must be in the same slot. A transaction rejects commands
+ *       that access keys other than those in their arguments, such as {@code SCAN}.
  *   <li>Every node accepts every command, so clients never receive {@code MOVED}. On every node, {@code DBSIZE},
  *       {@code KEYS}, {@code SCAN}, {@code RANDOMKEY}, {@code FLUSHALL} and {@code CLUSTER COUNTKEYSINSLOT} cover the
  *       whole cluster. A client that adds up the results of all nodes therefore counts each key several times.
@@ -25,9 +26,9 @@
  *       just been set. {@code OBJECT IDLETIME} returns 0.
  *   <li>{@code CLIENT SETINFO}, {@code CLIENT NO-TOUCH}, {@code CLUSTER MYSHARDID} and the fields {@code lib-name} and
  *       {@code lib-ver} of {@code CLIENT LIST} are taken from Redis 7.2, because clients use them.
- *   <li>Pipelined commands of one connection take effect in order for each key. Commands on different keys may take
- *       effect in any order before their replies are sent. Adjacent {@code GET}, {@code INCR}, {@code DECR} or plain
- *       {@code SET} commands on the same key may be executed as one operation.
+ *   <li>If a connection pipelines commands, the commands on one key take effect in order. Commands on different keys
+ *       may take effect in any order, but each command takes effect before its reply is sent. Adjacent {@code GET},
+ *       {@code INCR}, {@code DECR} or plain {@code SET} commands on the same key may be executed as one operation.
  * </ul>
  */
 @NullMarked

@@ -29,7 +29,8 @@ record Certificates(Path file) {
         made.add("authority", "-dname CN=authority -ext bc:c");
         made.add("valid", "-dname CN=valid -signer authority");
         made.add("expired", "-dname CN=expired -signer authority -startdate -10d");
-        // Use the authority's name, because a client would otherwise not even present this certificate.
+        // Give this certificate the same name as the trusted authority. Otherwise, a client would not even present the
+        // certificate.
         made.add("stranger", "-dname CN=authority");
         return made;
     }
@@ -65,8 +66,9 @@ record Certificates(Path file) {
     }
 
     /**
-     * Returns a context with the key {@code own}. The context trusts the given aliases, or the authority if none is
-     * given.
+     * Returns a TLS context that identifies itself with the key whose alias is {@code own}. The context trusts the
+     * certificates with the aliases in {@code trusted}. If that list is empty, the context trusts the test's
+     * certificate authority.
      */
     SSLContext context(String own, String... trusted) throws Exception {
         KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");

@@ -10,7 +10,7 @@ public final class Deployment {
 
     private Deployment() {}
 
-    /** Starts a node and its Redis adapter, uses them and closes them. */
+    /** Starts a node and a Redis adapter, uses both, and closes both again. */
     public static void run(int port, Path directory) throws Exception {
         try (ElastickvNode node = Elastickv.builder()
                         .name("n1")

@@ -48,7 +48,11 @@ final class RecordedReplies {
             };
         }
 
-        /** Replaces each time to live with the recorded one if the elapsed time explains the difference. */
+        /**
+         * Makes the times to live in an actual reply comparable with the recorded reply. A time to live may be lower
+         * than recorded because time has passed during the test. If the difference is at most {@code elapsedSeconds},
+         * this method substitutes the recorded value.
+         */
         private String withRecordedTimes(String actual, long elapsedSeconds) {
             String[] recorded = reply.split("\r\n", -1);
             String[] lines = actual.split("\r\n", -1);

@@ -41,7 +41,10 @@ abstract class RedisCommandsContract {
                 .map(block -> DynamicTest.dynamicTest(block.name(), () -> check(block)));
     }
 
-    /** The recorded reply allows any number, because Redis replies 1 if its clock has just reached the next second. */
+    /**
+     * Checks that the adapter reports an idle time of exactly 0. The replay of recorded Redis replies cannot check this
+     * and accepts any number, because real Redis replies 1 if its clock has just reached the next second.
+     */
     @Test
     void theIdleTimeIsZero() throws IOException {
         try (RawClient client = new RawClient(adapter.address())) {

@@ -155,7 +155,10 @@ class RedisContentionIT {
         }
     }
 
-    /** Holds up a key's queue until a change and a command wait in it together, and returns the command's reply. */
+    /**
+     * Sends a command so that it waits directly behind the transaction {@code change} in a key's queue, and returns the
+     * command's reply. To make both wait, the method first blocks the key with another transaction.
+     */
     private static String sendBehind(
             int node, Bytes key, Consumer<Transaction> change, RawClient client, String command) throws IOException {
         CompletableFuture<Boolean> proceed = new CompletableFuture<>();

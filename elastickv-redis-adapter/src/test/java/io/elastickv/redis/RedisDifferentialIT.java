@@ -118,8 +118,8 @@ class RedisDifferentialIT {
                 return new String[] {new String[] {"WATCH", "MULTI", "FOO", "UNWATCH"}[random.nextInt(4)]};
             }
             if (!open) {
-                // Between WATCH and MULTI, use only commands for which Redis and the adapter agree on whether a key has
-                // changed.
+                // Redis and the adapter disagree about whether some commands count as changing a watched key. Between
+                // WATCH and MULTI, use only the commands on which they agree.
                 open = choice < 60;
                 watching |= !open && choice < 75;
                 return open
@@ -227,8 +227,8 @@ class RedisDifferentialIT {
         String[] words = template.split(" ");
         for (int i = 0; i < words.length; i++) {
             if (words[i].equals("R")) {
-                // Avoid repeating a value, because the order of two equal relative times depends on the exact
-                // millisecond.
+                // Use a different time to live each time. If two commands gave the same relative time, which expiry is
+                // later would depend on the exact millisecond, and the two servers could disagree.
                 words[i] = Integer.toString(5000 + random.nextInt(1_000_000_000));
             }
             String[] choices = PLACEHOLDERS.get(words[i]);

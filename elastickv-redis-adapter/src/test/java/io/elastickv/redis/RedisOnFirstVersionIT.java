@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs the recorded commands while cluster version 1 is active, as during an upgrade. In that version, a transaction of
- * the store can read only the keys that it has declared.
+ * Replays the recorded Redis commands on a cluster that is still at cluster version 1, as during an upgrade. At that
+ * version, a transaction of the store must list in advance all keys that it reads.
  */
 @Timeout(180)
 class RedisOnFirstVersionIT extends RedisCommandsContract {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests the server commands used by monitoring tools and clients whose replies are not byte-identical to those of
- * Redis.
+ * Tests those server commands whose replies are not byte-identical to the replies of Redis. Monitoring tools and
+ * clients use these commands.
  */
 @Timeout(60)
 class RedisServerCommandsTest {

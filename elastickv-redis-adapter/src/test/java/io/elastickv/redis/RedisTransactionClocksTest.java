@@ -92,7 +92,8 @@ class RedisTransactionClocksTest {
     }
 
     /**
-     * While a key is being renamed or copied, another client extends its expiry and the original expiry time passes.
+     * Tests a race in which a key must not be lost. While one client renames or copies the key, another client extends
+     * the key's expiry, and then the original expiry time passes.
      */
     @ParameterizedTest
     @ValueSource(strings = {"RENAME {t}a {t}b", "COPY {t}a {t}b", "MULTI; RENAME {t}a {t}b; EXEC"})

@@ -74,8 +74,8 @@ class RedisTransactionsTest {
     }
 
     /**
-     * Makes another writer set the key to {@code value} just before the store operation with the given zero-based
-     * number starts.
+     * Arranges for another writer to set the key to {@code value} just before a later store operation starts.
+     * {@code number} selects that operation: 0 is the next operation, 1 is the operation after it, and so on.
      */
     private void writeBeforeOperation(int number, String value) {
         AtomicInteger operations = new AtomicInteger();
@@ -254,8 +254,8 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // A large transaction performs an extra read, so that it continues on the thread that delivers the
-                // store's results.
+                // A large transaction takes two store operations instead of one. The extra operation is a read whose
+                // only purpose is to move the work to the thread that delivers the store's results.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }

@@ -19,10 +19,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Runs random transactions from several clients on a few keys and checks that they are serializable. Each key holds a
- * list to which transactions append their own number. A value that was read therefore identifies the writers before the
- * read, and the final value identifies the writers after it. If the resulting dependency graph has no cycle, a serial
- * order explains all replies. This is the method of Elle by Kingsbury and Alvaro.
+ * Runs random transactions from several clients on a few keys, and checks that the transactions are serializable. The
+ * method is that of Elle, by Kingsbury and Alvaro.
+ *
+ * <p>Each key holds a list, and a transaction writes by appending its own number. A list that was read thus shows which
+ * writers came before the read. The key's final list shows which writers came after the read. If the graph of these
+ * orderings has no cycle, a serial order explains all replies.
  */
 final class TransactionHistory {
 

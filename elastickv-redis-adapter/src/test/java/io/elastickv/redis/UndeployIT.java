@@ -36,8 +36,8 @@ class UndeployIT {
         }
         await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
             System.gc();
-            // The last loader is exempt, because the JDK retains the class of the record that was compared last
-            // (JDK-8078641).
+            // Do not require the last class loader to be collected. The JDK keeps a reference to the most recently
+            // compared record class, and thus to its loader (JDK-8078641).
             assertThat(loaders.subList(0, TIMES - 1)).allMatch(loader -> loader.get() == null);
         });
     }

@@ -19,9 +19,9 @@ import java.util.Optional;
 import org.awaitility.Awaitility;
 
 /**
- * A three-node cluster whose data was written by commit 4d3ea7a. Running {@link #main} with the classes of that commit
- * produced {@code released/cluster.zip}, so this class may use only the API of that commit. The data contains the
- * addresses of the members.
+ * A three-node cluster whose data was written by an old version of Elastickv, commit 4d3ea7a. The file
+ * {@code released/cluster.zip} was produced by running {@link #main} with the classes of that commit. This class may
+ * therefore use only the API of that commit. The data contains the addresses of the members.
  */
 @SuppressWarnings("deprecation") // calls as programs of the first release do
 final class ReleasedCluster {

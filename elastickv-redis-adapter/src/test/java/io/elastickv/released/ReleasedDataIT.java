@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that the data of the first release opens completely, although its processes were killed. */
+/**
+ * Checks that the current code can open all data that the first release wrote, although the processes that wrote the
+ * data were killed.
+ */
 @Timeout(180)
 class ReleasedDataIT {
 
@@ -58,7 +61,8 @@ class ReleasedDataIT {
             }
             assertThat(nodes.get(0).cluster().shards()).hasSize(3);
             nodes.get(1).store().put(Bytes.utf8("new"), Bytes.utf8("1"));
-            // All members are upgraded, so the directory gets a format that the first release rejects.
+            // All members now run the new release, so the data directory is upgraded to a format that the first release
+            // rejects.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .until(() ->

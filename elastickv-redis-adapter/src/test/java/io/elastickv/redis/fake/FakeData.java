@@ -35,8 +35,8 @@ final class FakeData {
     private record Entry(Bytes value, long version, long expiresAtMillis) {}
 
     /**
-     * Marks a key without an expiry. The value is lower than any time, but comparisons of expiries treat it as the
-     * latest time.
+     * The expiry time that marks a key without an expiry. The number is lower than any real time, but the code that
+     * compares expiries treats it as later than any real time.
      */
     private static final long NEVER = Long.MIN_VALUE;
 

@@ -66,7 +66,10 @@ final class FakeStore implements AsyncKeyValueStore {
         return new FakeStore(cluster, timeout);
     }
 
-    /** The read of the declared keys and the commit count as one operation each. */
+    /**
+     * Runs a transaction, which counts as two operations of the fake store: one that reads the given keys, and one that
+     * commits.
+     */
     @Override
     public <T> CompletableFuture<T> transact(Collection<Bytes> keys, Function<Transaction, T> body) {
         return attempt(keys, body, System.nanoTime() + timeout.toNanos());

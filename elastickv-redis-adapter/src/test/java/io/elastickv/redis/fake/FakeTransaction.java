@@ -45,7 +45,7 @@ final class FakeTransaction implements Transaction {
         });
     }
 
-    /** Returns whether the body has written a key or has read a key that was not declared. */
+    /** Returns whether the transaction has written a key, or has read a key that it did not list in advance. */
     boolean needsCommit() {
         return needsCommit;
     }

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and serves RPCs over the links of a {@link RaftChannel}. Peers are addressed by their names, which are their
- * raft IDs. The requests and replies that are queued for one peer at the same time share a JGroups message.
+ * Sends and serves RPCs over a {@link RaftChannel}. A peer is addressed by its node name, which is also its raft ID. If
+ * several requests and replies are queued for the same peer, they are sent together in one JGroups message.
  *
  * <p>Handlers and callbacks run on network threads. This class is thread-safe, and its public methods do not block.
  */
@@ -35,7 +35,10 @@ public final class ChannelRpc implements Rpc {
     private static final long TIMEOUT_CHECK_MILLIS = 10;
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    /** How long a reachable peer may send no reply. Nodes exchange their status every second. */
+    /**
+     * How long a peer may go without replying before it counts as unreachable. A healthy peer replies more often,
+     * because nodes exchange their status every second.
+     */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final String node;
@@ -68,8 +71,9 @@ public final class ChannelRpc implements Rpc {
     }
 
     /**
-     * {@inheritDoc} A peer in the view does not count while it answers no requests. JGroups keeps two members in one
-     * view as long as the coordinator reaches both, even if they cannot reach each other.
+     * {@inheritDoc} A peer that answers no requests counts as unreachable, even if the peer is in the JGroups view. The
+     * view alone proves too little: JGroups keeps two members in one view as long as the view's coordinator reaches
+     * both, even if they cannot reach each other.
      */
     @Override
     public boolean reaches(String peer) {
@@ -78,8 +82,8 @@ public final class ChannelRpc implements Rpc {
     }
 
     /**
-     * Lets the requests and replies of the calling thread wait for its next call of {@link #flush}. Only one thread can
-     * use this mode.
+     * Switches the calling thread to batched sending. From now on, the requests and replies that this thread sends may
+     * be held back until the thread calls {@link #flush}. Only one thread can use this mode.
      */
     public void batchSendsOfThisThread() {
         batchingThread = Thread.currentThread();
@@ -123,7 +127,8 @@ public final class ChannelRpc implements Rpc {
         long id = calls.add(callback, deadline);
         Item.Request request =
                 new Item.Request(link == null ? id : id + link.callIdOffset, method, ByteBuffer.wrap(payload));
-        // If the link is closed after the request was queued, the closing thread finds the call and fails it.
+        // The call is already registered at this point. If the link closes after the request is queued, the thread that
+        // closes the link therefore finds the call and fails it.
         if (link == null ? callThisNode(request) : send(link, request)) {
             scheduleTimeoutCheck();
         } else if (calls.remove(id) != null) {
@@ -268,7 +273,10 @@ public final class ChannelRpc implements Rpc {
         };
     }
 
-    /** Fails the calls of this node to itself. The other calls have failed when their links were closed. */
+    /**
+     * Fails the pending calls that this node has made to itself. Calls to other nodes need no handling here, because
+     * they failed when the links to those nodes were closed.
+     */
     void close() {
         closed = true;
         failUnanswered(localCalls.removeIf(call -> true));
@@ -325,7 +333,8 @@ public final class ChannelRpc implements Rpc {
             if (link == null) {
                 later(() -> complete(localCalls.remove(id), reply));
             } else if (!ChannelRpc.this.send(link, reply)) {
-                // A short failure reply usually fits, and saves the caller from waiting for its timeout.
+                // The reply could not be sent, so try to send a failure reply instead. A failure reply is short and
+                // usually fits, and it saves the caller from waiting for its timeout.
                 ChannelRpc.this.send(link, new Item.Reply(id, Item.Reply.FAILED, NOTHING));
             }
         }

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stack that is configured from the builder's network settings. It uses one TCP port and no multicast.
  *
- * <p>A killed peer is noticed when its connection closes, and a paused or unreachable peer when its heartbeats stop.
- * The stack needs no FRAG, UFC or MFC, because {@link StoreLinks} splits large messages and limits the bytes in flight.
+ * <p>The stack notices a killed peer when the peer's connection closes. It notices a paused or unreachable peer when
+ * the heartbeats stop. The stack omits JGroups' protocols for fragmentation and flow control (FRAG, UFC and MFC),
+ * because {@link StoreLinks} already splits large messages and limits the bytes in flight.
  */
 final class DefaultStack extends OwnedStack {
     private static final long MIN_SILENCE_MILLIS = 1_500;
@@ -59,11 +60,13 @@ final class DefaultStack extends OwnedStack {
                 new FD_ALL3().setTimeout(silenceMillis).setInterval(silenceMillis / HEARTBEATS_PER_SILENCE);
         VERIFY_SUSPECT2 verify = new VERIFY_SUSPECT2().setTimeout(200);
         NAKACK2 multicasts = new NAKACK2();
-        // Messages from a member that is not in the view yet are normal during a merge.
+        // While two JGroups views are merging, it is normal to receive messages from a member that is not in this
+        // node's view yet.
         multicasts.useMcastXmit(false).setXmitInterval(200).logDiscardMessages(false);
         UNICAST3 unicasts = new UNICAST3();
-        // Frequent acknowledgements release sent frames early. The connection to a departed member must close before
-        // the transport forgets the member's address, or each retransmission would log a warning.
+        // Acknowledge often, so that the sender can free its copies of sent messages early. Also close the connection
+        // to a departed member soon, before the transport forgets the member's address. Otherwise, each retransmission
+        // to that member would log a warning.
         unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
         GMS membership = new QuietGms()
@@ -97,9 +100,11 @@ final class DefaultStack extends OwnedStack {
     }
 
     /**
-     * A channel that ignores system properties such as {@code jgroups.bind_addr}. Those properties are meant for the
-     * application's own channels. The channel does not call {@link ProtocolStack#init} either, which searches the
-     * network interfaces for each protocol, and warns each time if the machine has only a loopback interface.
+     * A JGroups channel that ignores system properties such as {@code jgroups.bind_addr}. Those properties are meant
+     * for the application's own channels.
+     *
+     * <p>This channel also skips {@link ProtocolStack#init}. That method searches the network interfaces once for each
+     * protocol, and logs a warning each time if the machine has only a loopback interface.
      */
     private static final class ConfiguredChannel extends JChannel {
         ConfiguredChannel(List<Protocol> protocols) throws Exception {

@@ -19,17 +19,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of {@link PeerTcp} to one address, and the messages that wait for them. Each message is preceded by
- * its length. Messages are read from all connections, and written to the oldest. Thread-safe.
+ * The TCP connections between this node and one remote address, and the queue of messages for that address. There can
+ * be several connections. Incoming messages are read from all connections, but outgoing messages are written only to
+ * the oldest connection. Each message is preceded by its length. {@link PeerTcp} uses this class. Thread-safe.
  *
- * <p>A writer thread connects and writes. Messages are dropped if the queue is full or the connection fails, and
- * JGroups' reliability protocols send them again. The thread of a {@link PeerLink} may block on its own peer, so that
- * thread writes directly when nothing is queued.
+ * <p>Normally, a dedicated writer thread opens the connection and writes the queued messages. If the queue is full or
+ * the connection fails, messages are dropped, and JGroups' reliability protocols send them again.
+ *
+ * <p>The sender thread of a {@link PeerLink} bypasses the writer thread and writes directly when the queue is empty. A
+ * direct write can block, which is acceptable because that sender thread serves only this one peer.
  */
 final class Destination {
     private static final Logger LOG = LoggerFactory.getLogger(Destination.class);
 
-    /** Frames are much smaller than this, and so are the views of even a very large cluster. */
+    /**
+     * The maximum size of a message. The limit is far above the size of the store's messages, and also far above the
+     * size of a JGroups view of a very large cluster.
+     */
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
     private static final int MAX_QUEUED_BYTES = 2 * PeerLink.WINDOW_BYTES;
@@ -105,7 +111,10 @@ final class Destination {
         }
     }
 
-    /** Waits for a message and for the turn to write it. Returns null if the writer thread should end. */
+    /**
+     * Waits until a message is queued and no other thread is writing, and returns the message. The caller then has the
+     * exclusive right to write. Returns null if the writer thread should end.
+     */
     private synchronized byte @Nullable [] take() {
         long deadline = System.nanoTime() + WRITER_IDLE_NANOS;
         try {
@@ -128,7 +137,7 @@ final class Destination {
         return message;
     }
 
-    /** Writes a message, and then gives up the turn to write, which the caller must have taken. */
+    /** Writes a message. The caller must hold the exclusive right to write, and this method releases that right. */
     private void write(byte[] message) {
         PeerSocket connection = null;
         try {
@@ -187,7 +196,7 @@ final class Destination {
         heardNanos = System.nanoTime();
     }
 
-    /** Takes over a connection that the peer has opened, and reads from it until it ends. */
+    /** Takes over a connection that the peer has opened, and reads messages until the connection ends. */
     void serve(PeerSocket connection) {
         try {
             add(connection);

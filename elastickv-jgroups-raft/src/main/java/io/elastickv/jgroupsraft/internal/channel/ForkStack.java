@@ -14,8 +14,9 @@ import org.jgroups.stack.ProtocolStack;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fork of the application's channel. FORK separates the node's messages from the application's, so the application's
- * receiver sees none of them. The ID of the fork stack is the cluster name.
+ * Runs the node's protocols on the application's own JGroups channel, as a fork stack. JGroups' FORK protocol keeps the
+ * node's messages apart from the application's messages, so the application's receiver never sees the node's messages.
+ * The ID of the fork stack is the cluster name.
  *
  * <p>The application owns the channel. This class connects an unconnected channel, but never disconnects or closes it.
  */
@@ -40,7 +41,8 @@ final class ForkStack implements BaseStack {
         if (main.isClosed()) {
             throw new IllegalArgumentException("The JGroups channel is closed. Pass an open channel.");
         }
-        // Members without FORK would pass this node's greeting to the application, so adding FORK now is too late.
+        // It is too late to add FORK to a connected channel. The other members may have no FORK either, and they would
+        // deliver this node's first message to the application's receiver.
         if (fork == null && (main.isConnected() || main.isConnecting())) {
             throw new IllegalArgumentException("The JGroups channel is connected, but its stack has no FORK protocol."
                     + " Add <FORK/> at the top of the stack on all members, or pass the channel before it is"

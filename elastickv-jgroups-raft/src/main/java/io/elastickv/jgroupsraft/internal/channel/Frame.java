@@ -10,12 +10,14 @@ import java.util.UUID;
  * The payload of one JGroups message between two nodes. Every frame identifies its sender completely, so two nodes need
  * no handshake. docs/formats.md describes the bytes.
  *
- * @param sender the incarnation of the sending node, which is random and changes with each start
+ * @param sender the ID of the sending node's current run. The ID is random and changes each time the node starts.
  * @param name the name of the sending node, which is also its raft ID
  * @param clusterId the ID of the sender's cluster, or 0 if the sender does not know the ID yet
- * @param receiver the low half of the incarnation for which the frame is meant, or 0 for any incarnation
- * @param start the position of the body in the sender's stream to the receiver
- * @param acknowledged how far the sender has read the stream in the opposite direction
+ * @param receiver identifies the run of the receiving node for which the frame is meant. Each start of a node has a new
+ *     random ID, and this value is the low half of that ID. The value 0 matches any run.
+ * @param start the position of this frame's body in the stream of bytes from the sender to the receiver
+ * @param acknowledged how far the sender of this frame has read the opposite stream, which runs from the receiver to
+ *     the sender
  * @param body the pieces of items; see {@link ItemWriter}
  */
 record Frame(
@@ -42,7 +44,10 @@ record Frame(
     enum Kind {
         /** Asks the receiver to answer with any frame. */
         HELLO,
-        /** Carries items. With an empty body, the frame only answers or acknowledges. */
+        /**
+         * A frame that carries Raft messages and RPCs. If its body is empty, the frame serves only as an answer or an
+         * acknowledgement.
+         */
         DATA,
         /** Announces that the sender has stopped. */
         GOODBYE

@@ -8,7 +8,10 @@ import org.jgroups.MessageFactory;
 import org.jgroups.NullAddress;
 import org.jgroups.util.ByteArrayDataInputStream;
 
-/** The unit that one node sends to another. Small items share a frame, and a large item spans several frames. */
+/**
+ * A Raft message, RPC request or RPC reply that one node sends to another. Items travel in frames, each of which is one
+ * JGroups message. Small items share a frame, and a large item spans several frames.
+ */
 sealed interface Item {
 
     /** The maximum size of an item. The largest RPC has 32 MB, and the largest log entry is slightly smaller. */

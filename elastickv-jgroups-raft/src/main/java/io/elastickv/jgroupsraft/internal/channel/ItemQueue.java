@@ -4,11 +4,14 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The items that wait to be sent to one peer. Raft messages and RPCs have separate budgets and take turns, so neither
- * kind can starve the other. Thread-safe.
+ * The Raft messages and RPCs that wait to be sent to one peer. Each of these two kinds has its own size limit, and the
+ * two kinds are sent in turns. Neither kind can therefore starve the other. Thread-safe.
  */
 final class ItemQueue {
-    /** An item up to this weight may use the reserve, so that heartbeats and failure replies pass a full queue. */
+    /**
+     * The size up to which an item counts as small. A full queue keeps some reserve space for small items, so that
+     * heartbeats and failure replies can still be sent.
+     */
     private static final int SMALL_BYTES = 1 << 10;
 
     private static final int RESERVE_BYTES = 256 << 10;
@@ -27,7 +30,10 @@ final class ItemQueue {
 
     private record Entry(Item item, int weight, boolean inReserve) {}
 
-    /** Creates a queue in which each kind of item may exceed {@code budgetBytes} by one item and a small reserve. */
+    /**
+     * Creates a queue that holds about {@code budgetBytes} of Raft messages, and the same amount of RPCs. Each kind may
+     * exceed this limit by one item, plus a small reserve for short items.
+     */
     ItemQueue(long budgetBytes) {
         this.budgetBytes = budgetBytes;
     }

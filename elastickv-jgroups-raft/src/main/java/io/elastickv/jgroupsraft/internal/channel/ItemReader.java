@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reassembles the items that one incarnation of a peer has sent through an {@link ItemWriter}. JGroups may lose or
- * repeat messages when views split and merge. This class therefore skips repeated frames, and discards an item of which
- * a piece is missing. Memory is allocated only for bytes that have arrived. Thread-safe.
+ * Reassembles the items (Raft messages and RPCs) that a peer's {@link ItemWriter} has packed into frames. One reader
+ * serves one run of the peer. Memory is allocated only for bytes that have arrived. Thread-safe.
+ *
+ * <p>JGroups may lose or repeat frames when views split and merge. The reader therefore skips repeated frames, and
+ * discards an item if a piece of the item is missing.
  */
 final class ItemReader {
     private final int maxItemBytes;
@@ -25,7 +27,8 @@ final class ItemReader {
     }
 
     /**
-     * Reads a body, and returns the bytes of the items that the body completes. The reader takes ownership of the body.
+     * Reads the body of one frame, and returns the bytes of each item whose last piece is in this body. The caller must
+     * not modify the body afterwards.
      *
      * @throws IllegalArgumentException if the body is malformed; later bodies can still be read
      */

@@ -8,10 +8,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs items into the bodies of frames. A body is a sequence of pieces, each with a flags byte and a two-byte length.
- * An item that does not fit continues with the first piece of the next body, so a large item is never copied as a
- * whole. Raft messages are inserted between the pieces of a large RPC, so that they do not wait for it. Not
- * thread-safe.
+ * Packs items (Raft messages and RPCs) into the bodies of frames. Not thread-safe.
+ *
+ * <p>A frame's body is a sequence of pieces, each with a flags byte and a two-byte length. If an item does not fit, it
+ * continues in the first piece of the next body, so a large item is never copied as a whole. Raft messages are inserted
+ * between the pieces of a large RPC, so that the RPC does not delay them.
  */
 final class ItemWriter extends OutputStream {
     static final int FIRST = 1;
@@ -59,7 +60,8 @@ final class ItemWriter extends OutputStream {
             item.writeTo(item instanceof Item.Raft ? raftData : rpcData);
             endPiece(LAST);
         } catch (IOException | RuntimeException | Error e) {
-            // The receiver discards the pieces that were already sent when the next item starts.
+            // Writing the item failed, so drop the unfinished piece. Earlier pieces of the item may have been sent
+            // already. The receiver discards them when the next item starts.
             body.position(pieceStart);
             throw e;
         } finally {
@@ -111,7 +113,10 @@ final class ItemWriter extends OutputStream {
         }
     }
 
-    /** Gives Raft up to half of the bytes that are sent during a large RPC. */
+    /**
+     * Inserts waiting Raft messages between the pieces of a large RPC. The Raft messages may take up to half of the
+     * bytes that are sent.
+     */
     private void insertRaftItems() throws IOException {
         raftCreditBytes = Math.min(raftCreditBytes, 0) + Frame.MAX_BODY_BYTES;
         while (raftCreditBytes > 0) {

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jgroups.PhysicalAddress;
 
 /**
- * The addresses of current and past members. The sides of a partition need them to find each other if the seeds are
- * incomplete. Most past members never return, so each search asks only one of those that have been silent for long.
- * Thread-safe.
+ * The addresses of current and past members. After a network partition, the two sides use these addresses to find each
+ * other, in case the seed list is incomplete. Most past members never return. Each search therefore contacts only one
+ * of the addresses that have been silent for a long time. Thread-safe.
  */
 final class KnownAddresses {
     static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);

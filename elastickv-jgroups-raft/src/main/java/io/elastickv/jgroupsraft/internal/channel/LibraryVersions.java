@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Checks the versions of JGroups and jgroups-raft. This class reads only resources and refers to no class of these
  * libraries, so the check can run before an incompatible class fails to link.
  *
- * <p>The engine overrides parts of jgroups-raft, and is safe only with the code that it was tested with. That code is
- * recognized by a checksum of its class files, because a shaded jar often has no version information.
+ * <p>The engine overrides parts of jgroups-raft, so the engine is safe only with the exact jgroups-raft code that it
+ * was tested with. This class recognizes that code by a checksum of the class files. A version number would not do,
+ * because a shaded jar often has no version information.
  */
 public final class LibraryVersions {
     static final String JGROUPS_RAFT = "1.1.4.Final";

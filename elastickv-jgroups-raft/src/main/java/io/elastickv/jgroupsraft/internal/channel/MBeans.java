@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers a node's channel and protocols in JMX. The names are those that JGroups uses, with the additional key
- * {@code node}. Of the application's channel, only the node's own protocols are registered. Not thread-safe.
+ * Registers a node's JGroups channel and protocols in JMX. The MBean names are JGroups' usual names plus the key
+ * {@code node}. If the channel belongs to the application, only the protocols that the node has added are registered.
+ * Not thread-safe.
  */
 final class MBeans implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MBeans.class);

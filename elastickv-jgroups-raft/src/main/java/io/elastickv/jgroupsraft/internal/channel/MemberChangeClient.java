@@ -6,9 +6,9 @@ import org.jgroups.raft.Options;
 import org.jgroups.raft.Settable;
 
 /**
- * The CLIENT protocol of jgroups-raft, restricted to member changes. After a read request, the stock protocol also adds
- * the request's bytes as a new member, because a {@code break} is missing. This class refuses reads and writes with an
- * exception, which skips that step.
+ * The CLIENT protocol of jgroups-raft, restricted to adding and removing members. The original protocol has a bug: a
+ * missing {@code break} makes a read request also add a new member, named after the request's bytes. This class throws
+ * an exception for read and write requests, so the faulty code is never reached.
  */
 public final class MemberChangeClient extends CLIENT {
 

@@ -25,7 +25,8 @@ abstract class OwnedStack implements BaseStack {
         JChannel created = createChannel();
         channel = created;
         created.setName(node);
-        // The first generator decides the address, so the channel and the Raft protocols use the same address.
+        // JGroups takes the channel's address from the first address generator. Register this generator first, so that
+        // the channel has the same address as the Raft protocols.
         created.addAddressGenerator(links::raftAddress);
         ProtocolStack stack = created.getProtocolStack().addProtocols(protocols);
         stack.setDownProtocol(stack.getTopProtocol());

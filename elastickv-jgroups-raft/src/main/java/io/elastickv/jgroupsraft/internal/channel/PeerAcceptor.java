@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 final class PeerAcceptor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAcceptor.class);
 
-    /** If more handshakes than this are unfinished, the oldest is aborted. A real peer finishes within moments. */
+    /**
+     * The maximum number of unfinished handshakes. If there are more, the oldest handshake is aborted. Real peers are
+     * hardly affected, because they finish their handshakes within moments.
+     */
     private static final int MAX_UNIDENTIFIED = 64;
 
     private static final long ERROR_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -62,7 +65,10 @@ final class PeerAcceptor implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** Starts accepting. {@code reader} takes over each connection after its handshake, and may keep the thread. */
+    /**
+     * Starts accepting connections. After a connection's handshake, {@code reader} is called with the connection on the
+     * handshake's thread. The reader may keep using that thread.
+     */
     void start(Consumer<PeerSocket> reader) {
         threads.thread("accept", () -> accept(reader)).start();
     }

@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream of items from this node to one incarnation of a peer. A dedicated thread packs the queued items into
- * frames and passes them down the JGroups stack. Only that thread waits if the peer is slow or paused.
+ * The outgoing stream of Raft messages and RPCs from this node to one run of a peer. A dedicated thread packs the
+ * queued messages into frames and passes the frames down the JGroups stack. If the peer is slow or paused, only this
+ * thread has to wait.
  *
- * <p>JGroups keeps each message until the peer has received it. To bound that memory, the thread stops sending when
- * {@link #WINDOW_BYTES} are unacknowledged. The queue then fills up and refuses items.
+ * <p>JGroups keeps each sent message in memory until the peer has received it. To limit that memory, the link stops
+ * sending while {@link #WINDOW_BYTES} are unacknowledged. The link's queue then fills up and refuses further messages.
  */
 final class PeerLink {
     static final int WINDOW_BYTES = 2 << 20;
@@ -25,7 +26,10 @@ final class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
     private static final int ACKNOWLEDGE_BYTES = WINDOW_BYTES / 8;
 
-    /** How long the window may stay full before this node asks for an acknowledgement, which may have been lost. */
+    /**
+     * How long sending may be blocked by unacknowledged bytes before this node asks the peer to acknowledge again. The
+     * peer's earlier acknowledgement may have been lost.
+     */
     private static final long REMINDER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Passes frames down the stack. */
@@ -46,8 +50,8 @@ final class PeerLink {
     final PendingCalls calls = new PendingCalls();
 
     /**
-     * Added to the IDs of {@link #calls} on the wire. A late reply to a request of an earlier link then cannot be
-     * mistaken for the reply to a request of this link.
+     * A random offset that is added to the IDs of {@link #calls} when they are sent. Each link has a different offset.
+     * A late reply to a request that was sent over an earlier link therefore cannot match a request of this link.
      */
     final long callIdOffset = UUID.randomUUID().getMostSignificantBits();
 
@@ -60,13 +64,16 @@ final class PeerLink {
     /** The number of body bytes sent. Only the link's thread uses this field. */
     private long sentBytes;
 
-    /** The offset after the last bytes of a large Raft message that were sent. */
+    /** The position in the outgoing stream just after the most recently sent bytes of a large Raft message. */
     private volatile long largeMessageSentBytes;
 
     private volatile long acknowledgedBytes;
     private volatile Frame.Position lastAcknowledgement = Frame.Position.NONE;
 
-    /** The time of the first request since the last reply, or -1 if there has been no such request. */
+    /**
+     * The time of the first request that this node has sent since the peer's last reply, or -1 if this node has sent no
+     * request since then.
+     */
     private volatile long unansweredSinceNanos = -1;
 
     private volatile boolean answerDue;
@@ -113,7 +120,10 @@ final class PeerLink {
         unansweredSinceNanos = -1;
     }
 
-    /** Returns how long the peer has been sent requests without replying to any. */
+    /**
+     * Returns how long the peer has left all requests unanswered, measured from the first request after the peer's last
+     * reply.
+     */
     long unansweredNanos(long nowNanos) {
         long since = unansweredSinceNanos;
         return since < 0 ? 0 : nowNanos - since;
@@ -129,7 +139,7 @@ final class PeerLink {
     /**
      * Updates the flow control after {@link #reader} has read a frame.
      *
-     * @return whether a large Raft message has made notable progress, in either direction
+     * @return whether the transfer of a large Raft message to or from the peer has made notable progress
      */
     synchronized boolean received(Frame frame) {
         boolean wake = false;
@@ -167,7 +177,8 @@ final class PeerLink {
                     return;
                 }
                 answerIfDue();
-                // Sending may have consumed the thread's permit, so check for work before parking.
+                // Check for work again before parking. Sending may itself have parked this thread, and thereby used up
+                // an unpark() call that announced new work.
                 if (queue.isEmpty() && !answerDue && !leaving && !closed) {
                     LockSupport.park(this);
                 }

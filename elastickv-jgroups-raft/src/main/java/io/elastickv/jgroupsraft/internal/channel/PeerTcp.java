@@ -27,10 +27,12 @@ import org.jspecify.annotations.Nullable;
  * The TCP transport of the default stack. It differs from JGroups' {@code TCP} in three ways:
  *
  * <ul>
- *   <li>Each connection starts with the same handshake as in the default engine, which provides TLS with mutual
- *       authentication, the shared secret, and errors that name the cause; see {@link Handshakes}.
- *   <li>No JGroups thread connects or writes to a socket, so a paused peer delays nobody else; see {@link Destination}.
- *       The standard transport blocks on such a peer when it connects, multicasts or closes a connection.
+ *   <li>Each connection starts with the same handshake as in Elastickv's default engine (see {@link Handshakes}). The
+ *       handshake provides TLS with mutual authentication and checks the shared secret. If the handshake fails, the
+ *       error names the cause.
+ *   <li>JGroups' own threads never connect or write to a socket, so a paused peer cannot delay the traffic to other
+ *       peers (see {@link Destination}). JGroups' standard transport, in contrast, blocks on a paused peer when it
+ *       connects, multicasts or closes a connection.
  *   <li>If two nodes connect to each other at the same time, both connections stay open, and no message is lost.
  * </ul>
  */
@@ -185,7 +187,10 @@ public final class PeerTcp extends BasicTCP {
         }
     }
 
-    /** Suspects the members at an address to which the connection has ended. VERIFY_SUSPECT2 checks the suspicion. */
+    /**
+     * Reports the members at the given address as suspected of having failed, because the connection to that address
+     * has ended. JGroups' VERIFY_SUSPECT2 protocol then checks whether the members have really failed.
+     */
     void connectionLost(IpAddress peer) {
         List<Address> suspects;
         synchronized (members) {
@@ -199,8 +204,8 @@ public final class PeerTcp extends BasicTCP {
     }
 
     /**
-     * Closes the silent connections to nodes outside the view, which releases the threads that are blocked on them. A
-     * connection that is in use may belong to a node that is joining.
+     * Closes the idle connections to nodes outside the JGroups view, which releases the threads that are blocked on
+     * those connections. Connections with recent traffic stay open, because they may belong to a node that is joining.
      */
     @Override
     public void retainAll(Collection<Address> inView) {
@@ -222,12 +227,16 @@ public final class PeerTcp extends BasicTCP {
         return this;
     }
 
-    /** Saves a thread switch for each frame. Other messages go to JGroups' threads, because handling them may block. */
+    /**
+     * Handles the store's own messages (frames) directly on the thread that reads the socket, which saves a thread
+     * switch per frame. All other messages go to JGroups' threads as usual, because handling them may block.
+     */
     private static final class FramesOnReaderThread extends MaxOneThreadPerSender {
         @Override
         public boolean process(Message message, boolean oob) {
             if (message.hasArray() && Frame.startsAt(message.getArray(), message.getOffset(), message.getLength())) {
-                // The constructor is protected. The method that the handler calls differs between JGroups versions.
+                // Use JGroups' own handler, because the method that it calls differs between JGroups versions. The
+                // anonymous subclass is needed because the handler's constructor is protected.
                 new SingleMessageHandler(message) {}.run();
                 return true;
             }

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable snapshot of the nodes that run the store and are in the channel's view.
  *
- * <p>If two nodes have the same name, only the node that comes first in the view counts. Otherwise two processes could
- * vote under one name. A node that restarts after a crash therefore waits until its predecessor has left the view.
+ * <p>If two nodes have the same name, only the node that comes first in the JGroups view counts. Otherwise, two
+ * processes could vote under one name. As a consequence, a node that restarts after a crash is ignored until JGroups
+ * has removed the crashed process from the view.
  *
  * @param byName the links to the other nodes
  * @param raftAddresses the addresses of all nodes, including this node, in the order of the channel's view
@@ -69,8 +70,9 @@ record Peers(Map<String, PeerLink> byName, List<Address> raftAddresses, List<Str
     }
 
     /**
-     * Returns whether the items of a link may be delivered. That includes a peer that has installed a view with this
-     * node slightly before this node does, but excludes a peer with a duplicate name.
+     * Returns whether messages that arrive from the link's peer may be delivered. A peer with a duplicate node name is
+     * refused. A peer that is not in this node's JGroups view yet is accepted, because the peer may have installed the
+     * common view slightly earlier than this node.
      */
     boolean accepts(PeerLink link) {
         return link.equals(byName.get(link.name)) || (!names.contains(link.name) && !duplicates.contains(names.get(0)));

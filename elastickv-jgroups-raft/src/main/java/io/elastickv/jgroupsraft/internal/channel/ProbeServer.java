@@ -13,8 +13,8 @@ import org.jgroups.stack.DiagnosticsHandler;
 import org.jgroups.util.DefaultSocketFactory;
 
 /**
- * Answers JGroups' probe tool on a TCP port of the loopback interface. The tool needs no credentials, and can read and
- * write any attribute and invoke any operation of any protocol in the stack.
+ * Answers the requests of probe, JGroups' diagnostic tool, on a TCP port of the loopback interface. The tool needs no
+ * credentials. It can read and write every attribute, and invoke every operation, of every protocol in the stack.
  */
 final class ProbeServer implements AutoCloseable {
     private static final String MEMBER_ADDRESSES = "member-addrs";
@@ -40,7 +40,8 @@ final class ProbeServer implements AutoCloseable {
                     @Override
                     public Map<String, String> handleProbe(String... requests) {
                         Map<String, String> answers = super.handleProbe(requests);
-                        // The tool first asks for the members' addresses, and then sends its query to each of them.
+                        // A probe run has two steps. The tool first asks for the addresses of the members, and then
+                        // sends the actual query to each address.
                         if (Arrays.asList(requests).contains(MEMBER_ADDRESSES)) {
                             answers.put(MEMBER_ADDRESSES, loopback.getHostAddress() + ":" + port);
                         }

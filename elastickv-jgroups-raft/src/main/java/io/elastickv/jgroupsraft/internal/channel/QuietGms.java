@@ -6,9 +6,10 @@ import org.jgroups.logging.Slf4jLogImpl;
 import org.jgroups.protocols.pbcast.GMS;
 
 /**
- * JGroups' membership protocol, with the messages about joins and merges lowered to DEBUG. "Creating cluster as
- * coordinator" sounds like a split brain, and "JOIN timed out" like a failure. Both concern only the JGroups view,
- * which repairs itself and does not decide who the members of the Raft group are.
+ * JGroups' membership protocol, changed to log joins and merges only at DEBUG level. The original messages would alarm
+ * operators: "Creating cluster as coordinator" sounds like a split brain, and "JOIN timed out" sounds like a failure.
+ * Both are harmless. They concern only the JGroups view, which repairs itself and does not decide the members of the
+ * Raft group.
  */
 public final class QuietGms extends GMS {
     private static final Log QUIET = new Slf4jLogImpl(GMS.class) {

@@ -97,8 +97,9 @@ public final class RaftChannel implements AutoCloseable {
     }
 
     /**
-     * Sets the ID of this node's cluster, or 0 while the ID is unknown. Two nodes whose IDs are known and differ
-     * exchange no Raft messages and no RPCs, and are not in each other's {@link #members()}.
+     * Sets the ID of this node's cluster, or 0 while the ID is unknown. If two nodes have different nonzero cluster
+     * IDs, they ignore each other. They exchange no Raft messages and no RPCs, and neither lists the other in
+     * {@link #members()}.
      */
     public void clusterId(long id) {
         links.clusterId(id);
@@ -151,8 +152,8 @@ public final class RaftChannel implements AutoCloseable {
     }
 
     /**
-     * Returns whether all other nodes in the view satisfy a condition. Returns false while another node has this node's
-     * name, because this node may then be unable to see the view.
+     * Returns whether all other nodes in the JGroups view satisfy a condition. While another running node has the same
+     * name as this node, the result is always false, because this node may then be unable to see the view.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
         Peers peers = links.peers();

@@ -15,9 +15,9 @@ import org.jgroups.jmx.ResourceDMBean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' MBean for a protocol, with results that a remote JMX client can receive. Operations such as
- * {@code addServer} return a future, which is not serializable, so this MBean waits for the outcome. Other values that
- * a client could not read are converted to text.
+ * JGroups' MBean for a protocol, changed to return only results that a remote JMX client can receive. Operations such
+ * as {@code addServer} return a future, which is not serializable. This MBean therefore waits for the future and
+ * returns its outcome. Other values that a client could not read are converted to text.
  */
 final class RemotableMBean extends ResourceDMBean {
     private static final long OPERATION_SECONDS = 60;

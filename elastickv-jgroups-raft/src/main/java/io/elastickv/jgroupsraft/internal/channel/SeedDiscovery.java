@@ -35,9 +35,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds members at the builder's seeds, join addresses and discovered addresses, and at the addresses of past members.
- * Unlike JGroups' {@code TCPPING}, this protocol resolves host names again and again, and ends the initial search as
- * soon as no more replies can be expected.
+ * A JGroups discovery protocol that looks for members at known addresses. It tries the seeds and join addresses that
+ * were set on the builder, the addresses from the application's discovery, and the addresses of past members.
+ *
+ * <p>This protocol differs from JGroups' {@code TCPPING} in two ways. It resolves host names repeatedly, and it ends
+ * the initial search as soon as no more replies can be expected.
  */
 public final class SeedDiscovery extends Discovery {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
@@ -63,7 +65,8 @@ public final class SeedDiscovery extends Discovery {
         this.unreachable = unreachable;
         id = ClassConfigurator.getProtocolId(TCPPING.class);
         num_discovery_runs = 1;
-        // A joining node then learns of the coordinator from any member, even if the coordinator is not a seed.
+        // Answer a discovery request with all known members. A joining node can then learn of the JGroups coordinator
+        // from any member, even if the coordinator is not a seed.
         return_entire_cache = true;
     }
 
@@ -84,7 +87,8 @@ public final class SeedDiscovery extends Discovery {
         membersToSkip().forEach(targets::remove);
         ask(targets, initial);
         if (System.nanoTime() - lookedUpNanos >= LOOKUP_INTERVAL_NANOS && lookingUp.compareAndSet(false, true)) {
-            // A name lookup or the application's discovery may block, so the search does not wait for them.
+            // Looking up a host name or calling the application's discovery may block. The search for members therefore
+            // does not wait for these calls.
             timer.execute(() -> lookUpAndAsk(initial), true);
         }
         if (initial) {
@@ -93,8 +97,9 @@ public final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Returns the addresses of the view's members, except for the coordinator and a few random others. A search is
-     * meant to find nodes outside the view, and runs too often to involve all members of a large cluster.
+     * Returns the addresses that a search for members need not contact. These are the members of the current JGroups
+     * view, except for the coordinator and a few random members. The purpose of a search is to find nodes outside the
+     * view, and searches run too often to contact every member of a large cluster.
      */
     private List<PhysicalAddress> membersToSkip() {
         View current = view;
@@ -179,7 +184,8 @@ public final class SeedDiscovery extends Discovery {
             heard.add(answer.getPhysicalAddr());
             viewExists |= answer.isServer();
         }
-        // If a view exists, JGroups ends the search when it learns of the view's coordinator.
+        // End the search early only if none of the answering nodes belongs to a JGroups view yet. If a view exists,
+        // JGroups itself ends the search when it learns of the view's coordinator.
         if (lookedUp
                 && !viewExists
                 && seeds.stream().allMatch(seed -> heard.contains(seed) || unreachable.test(seed))) {
@@ -191,8 +197,9 @@ public final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Also introduces a joining node to the members that the sender has named. They need the node's address to answer
-     * its join and its messages.
+     * Handles a discovery response, which can name members other than its sender. If this node is still joining, it
+     * also contacts those members to make its address known. The members need the address to answer this node's join
+     * request and messages.
      */
     @Override
     protected void handleDiscoveryResponse(PingData data, Address sender) {
@@ -207,8 +214,10 @@ public final class SeedDiscovery extends Discovery {
             }
         }
         if (data != null && !data.getAddress().equals(sender) && is_server && !isForeignCoordinator(data)) {
-            // MERGE3 sends a message for each entry that is passed on, and every response names all members. The
-            // traffic would grow with the third power of the cluster's size, so the named member answers for itself.
+            // This entry describes a member other than the sender, so store the entry but do not pass it up the stack.
+            // The MERGE3 protocol sends a message for each entry that is passed up, and every response lists all
+            // members. The traffic would therefore grow with the cube of the cluster's size. The described member sends
+            // its own response anyway.
             addDiscoveryResponseToCaches(data.getAddress(), data.getLogicalName(), data.getPhysicalAddr());
             if (!known.contains(data.getPhysicalAddr())) {
                 remember(data.getPhysicalAddr());

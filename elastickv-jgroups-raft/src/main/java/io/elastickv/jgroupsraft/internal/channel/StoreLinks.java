@@ -35,16 +35,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The protocol directly below the Raft protocols. It gives them the same environment on every JGroups stack:
+ * The JGroups protocol directly below the Raft protocols. This layer gives the Raft protocols the same guarantees on
+ * every JGroups stack:
  *
  * <ul>
- *   <li>Views contain only the channel members that currently run the store. A node greets each new member of the
- *       channel, and says goodbye when it stops. The channel may therefore have other members, and may outlive a node.
- *   <li>Addresses are {@link ExtendedUUID}s with a raft ID, whatever addresses the channel uses. A node has a new
- *       address after each start, even on the same channel.
+ *   <li>The views that the Raft protocols see contain only the channel members that currently run the store. To make
+ *       this known, a node sends a greeting to each new member of the channel, and a goodbye when it stops. The channel
+ *       may therefore also have members without a store, and may stay open after the node has stopped.
+ *   <li>The Raft protocols always see addresses of the type {@link ExtendedUUID} that contain a raft ID, whatever
+ *       addresses the channel uses. A node gets a new address at each start, even on the same channel.
  *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
- *   <li>Heartbeats may wait behind a large Raft message. While such a message makes progress, both ends receive
- *       {@link Event#USER_DEFINED} events with the other end's address as a sign of life.
+ *   <li>A large Raft message can delay the heartbeats that are queued behind it. While the large message makes
+ *       progress, the Raft protocols on both nodes receive {@link Event#USER_DEFINED} events with the other node's
+ *       address. These events take the place of the heartbeats as a sign of life.
  * </ul>
  *
  * <p>Raft messages and RPCs travel in the same {@link Frame}s, which are reliable unicasts of the channel.
@@ -66,7 +69,10 @@ public final class StoreLinks extends Protocol {
         void closed(PeerLink link);
     }
 
-    /** The state of one incarnation of a peer. The state outlives the links to that incarnation. */
+    /**
+     * The state that this node keeps about one run of a peer, that is, until the peer restarts. The state is kept when
+     * the link to the peer is closed and replaced.
+     */
     private static final class Incarnation {
         final ItemReader reader = new ItemReader(Item.MAX_BYTES);
         boolean stopped;
@@ -137,7 +143,8 @@ public final class StoreLinks extends Protocol {
     void clusterId(long id) {
         if (clusterId != id) {
             clusterId = id;
-            // The answers carry the peers' IDs, so a peer of another cluster is noticed at once.
+            // Greet all peers again. Their answers carry their cluster IDs, so this node notices at once if a peer
+            // belongs to another cluster.
             Stream.concat(links.keySet().stream(), ignored.keySet().stream())
                     .forEach(member -> signal(member, Frame.Kind.HELLO));
         }
@@ -178,14 +185,19 @@ public final class StoreLinks extends Protocol {
     }
 
     /**
-     * Starts handling views and frames. Must be called when the protocols above can receive them, because a fork
-     * receives traffic from the moment it is created.
+     * Starts handling JGroups views and incoming frames. Call this method only when the protocols above are ready to
+     * receive. The explicit start is needed because a JGroups fork stack receives traffic from the moment it is
+     * created.
      */
     void open() {
         started = true;
     }
 
-    /** Gives the protocols above the raft address. JGroups sets addresses from the top down, so they keep it. */
+    /**
+     * Sets this protocol's address to the channel's address, and sets the address of all protocols above to the node's
+     * raft address. JGroups assigns addresses from the top of the stack downwards. It has therefore already visited the
+     * protocols above, and does not overwrite the raft address.
+     */
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.
     public <T extends Protocol> T setAddress(Address address) {
@@ -226,7 +238,8 @@ public final class StoreLinks extends Protocol {
     }
 
     private void send(Address member, Frame frame, boolean mustNotBlock) {
-        // The links have their own flow control, so they leave the channel's credits to the application.
+        // Bypass JGroups' flow control, because each link to a peer has its own. The channel's flow control credits
+        // thus stay available for the application's messages.
         Message message = new BytesMessage(member, frame.encode()).setFlag(Message.Flag.NO_FC);
         down_prot.down(mustNotBlock ? message.setFlag(Message.TransientFlag.DONT_BLOCK) : message);
     }
@@ -244,7 +257,8 @@ public final class StoreLinks extends Protocol {
     /**
      * Handles a view of the channel.
      *
-     * @param greetAll whether the other members may have lost sight of this node, although it kept them in its view
+     * @param greetAll true to greet all members of the view, and false to greet only the new members. Greeting all is
+     *     needed if other members may have dropped this node from their views, although this node never dropped them.
      */
     void channelViewChanged(List<Address> view, boolean greetAll) {
         List<Address> strangers = new ArrayList<>(view);
@@ -421,7 +435,10 @@ public final class StoreLinks extends Protocol {
         }
     }
 
-    /** Sends the queued items if that takes only a moment, says goodbye, and stops all traffic. Idempotent. */
+    /**
+     * Stops this protocol. The method sends the queued messages if that takes only a moment, tells the peers that this
+     * node is leaving, and then stops all traffic. Idempotent.
+     */
     void leave() {
         List<PeerLink> open;
         synchronized (lock) {

@@ -14,8 +14,8 @@ import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the settings of a transport that harm the store. An application rarely chooses them, but inherits them from
- * JGroups' defaults and sample configurations.
+ * Finds settings of a JGroups transport that harm the store. Applications rarely choose these settings on purpose. The
+ * settings usually come from JGroups' defaults and sample configurations.
  */
 final class TransportWarnings {
 
@@ -51,8 +51,9 @@ final class TransportWarnings {
     }
 
     /**
-     * Returns the attribute that makes a per-destination bundler share one thread, or null if the bundler has none. The
-     * accessors of that attribute differ between the supported versions of JGroups.
+     * Returns the field that makes JGroups' per-destination bundler use a single sender thread for all destinations, or
+     * null if the bundler has no such field. The field is accessed directly because its getter and setter differ
+     * between the supported versions of JGroups.
      */
     static @Nullable Field singleSenderThreadField(Bundler bundler) {
         return bundler instanceof PerDestinationBundler

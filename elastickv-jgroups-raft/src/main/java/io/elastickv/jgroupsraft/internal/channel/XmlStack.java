@@ -31,13 +31,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A stack that is configured by the application's XML. The stock protocols of jgroups-raft are removed from the
- * configuration before any of them is created, because the node supplies its own.
+ * A JGroups stack that is built from the application's XML configuration. If the XML lists protocols of jgroups-raft,
+ * they are removed before the stack is created, because the node supplies its own versions of these protocols.
  */
 final class XmlStack extends OwnedStack {
     private static final Logger LOG = LoggerFactory.getLogger(XmlStack.class);
 
-    /** NO_DUPES would reject a node that restarts quickly. {@link Peers} handles duplicate names instead. */
+    /**
+     * The protocols that are removed from the application's configuration. They include NO_DUPES, which rejects
+     * duplicate node names and would therefore reject a node that restarts quickly. {@link Peers} handles duplicate
+     * names instead.
+     */
     private static final Set<Class<?>> REPLACED =
             Set.of(ELECTION.class, ELECTION2.class, RAFT.class, REDIRECT.class, NO_DUPES.class);
 
@@ -129,7 +133,8 @@ final class XmlStack extends OwnedStack {
     @Override
     JChannel createChannel() {
         JChannel channel = configure();
-        // The channel carries only the store's traffic, so the node corrects two defaults; see TransportWarnings.
+        // This channel carries only the store's traffic, so the node is free to change two default settings of the
+        // transport. TransportWarnings explains why these defaults harm the store.
         if (channel.getProtocolStack().getTransport() instanceof BasicTCP tcp) {
             tcp.tcpNodelay(true);
             Field single = TransportWarnings.singleSenderThreadField(tcp.getBundler());

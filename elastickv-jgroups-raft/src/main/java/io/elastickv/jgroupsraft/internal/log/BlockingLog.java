@@ -21,7 +21,10 @@ final class BlockingLog {
         log = withoutInterrupt(() -> NodeLog.open(options.withStepping()));
     }
 
-    /** Returns the underlying log, for its counters and for the state of its groups. */
+    /**
+     * Returns the underlying write-ahead log, so that the caller can read the log's counters and the state of its Raft
+     * groups.
+     */
     NodeLog nodeLog() {
         return log;
     }
@@ -34,7 +37,10 @@ final class BlockingLog {
         checkUsable();
     }
 
-    /** Writes the queued batches, which include the batch of {@link NodeLog#shrink}. Does not throw I/O errors. */
+    /**
+     * Writes the batches that are queued in the write-ahead log, including any batch that {@link NodeLog#shrink} has
+     * queued. This method does not throw I/O errors.
+     */
     void writeQueued() {
         while (withoutInterrupt(log::stepWrites)) {
             // One step writes one frame.
@@ -72,7 +78,10 @@ final class BlockingLog {
         });
     }
 
-    /** Hides a pending interrupt from the action, because I/O on an interrupted thread closes the file. */
+    /**
+     * Runs the action with the thread's interrupt flag temporarily cleared, because I/O on an interrupted thread closes
+     * the file.
+     */
     private static <T> T withoutInterrupt(Supplier<T> action) {
         boolean interrupted = Thread.interrupted();
         try {

@@ -27,8 +27,9 @@ import java.util.Map;
  *   <li>{@code checkpoints/0/}, with the checkpoints
  * </ul>
  *
- * <p>The names {@code node} and {@code wal} are those of the built-in engine on purpose. Releases that do not know this
- * engine find a file {@code node} that they cannot read, and refuse to start instead of founding an empty cluster.
+ * <p>The names {@code node} and {@code wal} are deliberately the same as in the built-in engine's directory. An older
+ * release that does not know the jgroups-raft engine thus finds a {@code node} file that it cannot read, and refuses to
+ * start. With other names, that release would start a new, empty cluster.
  *
  * <p>The cluster ID and the members are replicated state, so they are stored in the log and in the checkpoints.
  *
@@ -68,8 +69,8 @@ public final class EngineDirectory extends DataDirectory {
      * Locks the directory and opens its log, creating both if necessary.
      *
      * @param segmentBytes the size of each segment file of the log
-     * @throws IllegalStateException if the directory is in use, is damaged, belongs to another node or engine, or
-     *     cannot be used; the message says what to do
+     * @throws IllegalStateException if the directory cannot be used, for example because it is in use or damaged. Also
+     *     thrown if the directory belongs to another node or to another engine. The message says what to do.
      */
     public static EngineDirectory open(Path directory, String nodeName, long segmentBytes) {
         return lock(directory, Engine.JGROUPS_RAFT, lock -> {
@@ -102,7 +103,10 @@ public final class EngineDirectory extends DataDirectory {
         return HexFormat.fromHexDigitsToLong(id);
     }
 
-    /** Stores a new ID. The log already exists at this point, so an ID without a log proves that the log was lost. */
+    /**
+     * Creates and stores a new ID for this directory. The ID is always stored after the log has been created. If a
+     * later start finds the ID but no log, the log must therefore have been lost.
+     */
     private long createStorageId() {
         if (log.currentTerm() > 0) {
             throw new IllegalStateException("dataDirectory = " + path() + ": the directory has data but no file '"
@@ -117,8 +121,8 @@ public final class EngineDirectory extends DataDirectory {
     }
 
     /**
-     * Returns a random, positive number that identifies this directory's log. Other members use the number to notice
-     * that a member has lost its log.
+     * Returns a random, positive number that identifies this directory's log. A member that has lost its log returns
+     * with a different number, which is how the other members notice the loss.
      */
     public long storageId() {
         return storageId;

@@ -16,7 +16,10 @@ final class EntryCache {
 
     private final long maxBytes;
 
-    /** The first {@link #evicted} elements are null. They are removed in bulk, so that eviction takes constant time. */
+    /**
+     * The cached entries. An evicted entry is first set to null, so the first {@link #evicted} elements are null. The
+     * nulls are later removed in bulk, so that an eviction takes constant time.
+     */
     private final List<@Nullable LogEntry> entries = new ArrayList<>();
 
     /** The log index of element 0 of {@link #entries}. */

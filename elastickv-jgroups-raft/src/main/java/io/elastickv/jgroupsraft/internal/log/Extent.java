@@ -5,7 +5,8 @@ import io.elastickv.embedded.internal.raft.log.GroupLog;
 import java.util.List;
 
 /**
- * An immutable description of the entries in a log, which any thread can read while the log waits for the disk.
+ * An immutable description of which entries a log contains. Any thread can read this description, even while another
+ * thread is blocked in a disk operation of the log.
  *
  * @param base the index of the last compacted entry, or 0
  * @param last the index of the last entry, or {@code base} if the log has no entries
@@ -17,14 +18,17 @@ record Extent(long base, long last, List<TermRun> runs) {
         return new Extent(group.firstIndex() - 1, last, group.termRuns());
     }
 
-    /** Returns the index of the first entry, which is the base after a compaction, or 0 if the log is empty. */
+    /**
+     * Returns the index of the first entry, or 0 if the log is empty. After a compaction, the first entry is
+     * {@code base}, the entry up to which the log was compacted.
+     */
     long first() {
         return Math.min(Math.max(1, base), last);
     }
 
     /**
-     * Returns the term at {@code index}: 0 for index 0, and -1 for any other index before the base or after the last
-     * entry.
+     * Returns the term of the entry at {@code index}. The result is 0 for index 0. The result is -1 if the entry was
+     * removed by compaction or lies beyond the end of the log.
      */
     long termAt(long index) {
         if (index >= base && index <= last) {

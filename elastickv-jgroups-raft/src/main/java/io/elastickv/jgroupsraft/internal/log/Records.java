@@ -12,14 +12,17 @@ import org.jgroups.util.ExtendedUUID;
 /** Converts between the objects of jgroups-raft and the records of the write-ahead log. */
 final class Records {
 
-    /** The group of the write-ahead log that holds the entries, the term and the vote. */
+    /** The group number under which this engine stores its entries, its term and its vote in the write-ahead log. */
     static final int GROUP = 0;
 
     private static final byte[] EMPTY = new byte[0];
 
     private Records() {}
 
-    /** Returns the record of an entry. The record shares the command's array if the command fills the array. */
+    /**
+     * Converts a jgroups-raft log entry to a record of the write-ahead log. If the entry's command occupies its whole
+     * byte array, the record shares that array instead of copying it.
+     */
     static LogEntry toRecord(long index, org.jgroups.protocols.raft.LogEntry entry) {
         byte[] command = entry.command();
         if (command == null) {
@@ -38,8 +41,9 @@ final class Records {
     }
 
     /**
-     * Returns a record which states that the log ends before {@code index}. The write-ahead log removes entries only by
-     * replacing them, so a deletion is stored as this record, which the next entry replaces in turn.
+     * Returns a marker record that deletes the entries from {@code index} onwards. The write-ahead log has no delete
+     * operation and can only overwrite entries. A deletion therefore overwrites the entry at {@code index} with this
+     * marker. The next appended entry overwrites the marker.
      */
     static LogEntry endMarker(long index, long term) {
         return new LogEntry(index, term, EntryKind.NOOP, EMPTY);

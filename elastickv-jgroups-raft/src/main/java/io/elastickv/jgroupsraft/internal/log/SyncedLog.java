@@ -24,17 +24,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * A log for jgroups-raft that is checksummed and synced. This class adapts the write-ahead log of the built-in engine.
  *
- * <p>Every method that changes the log writes one atomic batch and syncs it on the calling thread before it returns.
- * The only exception is the commit index, which is stored with the next batch. After an I/O error or a checksum
- * mismatch, the failing call and all later reads and writes throw a {@link LogException}.
+ * <p>Every method that changes the log writes one atomic batch, and syncs the batch on the calling thread before it
+ * returns. The only exception is a change of the commit index, which is stored with the next batch.
  *
- * <p>The log stores no snapshots, because the state is kept in checkpoint files. After {@link #truncate} or
- * {@link #reinitializeTo}, the first entry has its term but an empty command, so it must not be applied or replicated.
- * Keeping the command would keep the entry's whole segment file on the disk of an idle node.
+ * <p>After an I/O error or a checksum mismatch, the log is unusable. The failing call and all later reads and writes
+ * throw a {@link LogException}.
+ *
+ * <p>The log stores no snapshots, because the state is kept in checkpoint files.
+ *
+ * <p>After {@link #truncate} or {@link #reinitializeTo}, the log's first entry is a placeholder with the correct term
+ * but an empty command. The placeholder must not be applied or replicated. The command is dropped because keeping it
+ * would keep its whole segment file on disk for as long as the node is idle.
  *
  * <p>This class is thread-safe. Indexes, terms and cached entries can be read while another thread waits for the disk.
- * A thread must not be interrupted during a call, because the interrupt closes the file and stops the log. The log
- * takes ownership of appended commands, and callers must not modify the entries that it returns.
+ * A thread must not be interrupted during a call, because the interrupt closes the file and stops the log.
+ *
+ * <p>Callers must not modify a command after appending it, and must not modify the entries that the log returns.
  */
 public final class SyncedLog implements Log {
 
@@ -99,7 +104,10 @@ public final class SyncedLog implements Log {
         return true;
     }
 
-    /** Always throws, because a member that forgets its entries and its vote can cause the loss of committed data. */
+    /**
+     * Always throws an exception instead of deleting the log. If a member forgot its entries and its vote, the cluster
+     * could lose committed data.
+     */
     @Override
     public void delete() {
         throw new UnsupportedOperationException("the Raft log of a running node cannot be deleted; remove the node from"
@@ -127,7 +135,10 @@ public final class SyncedLog implements Log {
         return group.hardState().votedFor();
     }
 
-    /** Returns an address that carries {@link #votedForId}, but does not equal the address of any running member. */
+    /**
+     * Returns a placeholder address for the member that this node voted for. The address contains the member's raft ID
+     * ({@link #votedForId}), but is not equal to the real address of any running member.
+     */
     @Override
     public @Nullable Address votedFor() {
         String raftId = votedForId();
@@ -193,9 +204,15 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Stores entries with one sync, by the rule of section 5.3 of the Raft paper. Entries that are compacted, or that
-     * the log has with the same term, are skipped. The first entry with another term replaces the rest of the log. An
-     * entry of a higher term raises the current term.
+     * Stores entries with one sync, following section 5.3 of the Raft paper:
+     *
+     * <ul>
+     *   <li>An entry is skipped if its index has been compacted, or if the log already has an entry with the same index
+     *       and term.
+     *   <li>If the log has an entry with the same index but another term, the new entries replace the log from that
+     *       index onwards.
+     *   <li>If an entry has a higher term than the current term, the current term is raised.
+     * </ul>
      *
      * @param index the index of the first of the entries
      * @return the index of the log's last entry, which may be beyond the given entries
@@ -231,8 +248,8 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Deletes the entries from {@code index} onward, and keeps the term and the vote. To replace entries, call only
-     * {@link #append}, which saves a sync.
+     * Deletes the entries from {@code index} onward, and keeps the term and the vote. To replace entries, do not call
+     * this method first. {@link #append} replaces conflicting entries by itself, with one sync instead of two.
      *
      * @throws IllegalStateException if the entry at {@code index} is committed
      */
@@ -301,8 +318,11 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Makes {@code index}, or the commit index if that is lower, the first entry, and discards that entry's command.
-     * Frees the segment files that contain no later entries. A durable checkpoint must cover the first entry.
+     * Compacts the log by removing the entries before {@code index}. If the commit index is lower than {@code index},
+     * the commit index is used instead.
+     *
+     * <p>The entry at which the compaction stops becomes the first entry and loses its command, so a durable checkpoint
+     * must cover that entry. Segment files that contain no later entries are freed.
      */
     @Override
     public synchronized void truncate(long index) {
@@ -316,8 +336,8 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Atomically replaces all entries with one committed entry, of which only the term is stored. A durable checkpoint
-     * must cover that entry.
+     * Atomically replaces the whole log with a single committed entry at {@code index}. Only the entry's term is
+     * stored, not its command. A durable checkpoint must therefore cover the entry.
      *
      * @throws IllegalStateException if {@code index} is not after the commit index
      */
@@ -335,7 +355,10 @@ public final class SyncedLog implements Log {
         commitIndex = index;
     }
 
-    /** Always throws, because a snapshot in one buffer would limit the data to a fraction of the heap. */
+    /**
+     * Always throws an exception, because this log stores no snapshots. jgroups-raft passes a snapshot as one buffer,
+     * which would limit the store's data to a fraction of the heap.
+     */
     @Override
     public void setSnapshot(ByteBuffer snapshot) {
         throw new UnsupportedOperationException("this log stores no snapshots; the state is kept in checkpoint files");
@@ -347,7 +370,10 @@ public final class SyncedLog implements Log {
         return null;
     }
 
-    /** Returns a batch that contains the commit index, unless that index is already stored. */
+    /**
+     * Returns a new write batch. If the commit index has changed since it was last stored, the batch already contains
+     * the new commit index.
+     */
     private LogBatch newBatch() {
         LogBatch batch = new LogBatch(LogBatch.UNAWAITED);
         return commitIndex > group.commitIndex() ? batch.addCommit(GROUP, commitIndex) : batch;
@@ -371,15 +397,17 @@ public final class SyncedLog implements Log {
     }
 
     /**
-     * Returns the underlying write-ahead log, for its sizes and counters. Callers must not submit batches or close it.
-     * {@link NodeLog#shrink} takes effect with the next write or {@link #maintain}.
+     * Returns the underlying write-ahead log, so that callers can read its sizes and counters. Callers must not write
+     * to the returned log or close it. A call of {@link NodeLog#shrink} is allowed, and takes effect with the next
+     * write or the next call of {@link #maintain}.
      */
     public NodeLog nodeLog() {
         return disk.nodeLog();
     }
 
     /**
-     * Carries out a pending {@link NodeLog#shrink}. Call this method periodically, because an idle log never writes.
+     * Carries out a pending {@link NodeLog#shrink} request. Such a request normally takes effect with the next write,
+     * but an idle log never writes. Call this method periodically for that reason.
      */
     public void maintain() {
         if (disk.nodeLog().hasWrites()) {
@@ -418,7 +446,8 @@ public final class SyncedLog implements Log {
                 disk.write(batch);
             }
         } catch (LogException e) {
-            // The write-ahead log has reported the failure, and the stored commit index is only a hint.
+            // The failure can be ignored here. The write-ahead log has already reported it, and the commit index that
+            // was to be stored is only a hint.
         } finally {
             disk.close();
             recent.clear();

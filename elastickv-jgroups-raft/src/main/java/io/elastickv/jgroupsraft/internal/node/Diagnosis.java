@@ -90,7 +90,7 @@ final class Diagnosis {
                 .toList();
     }
 
-    /** Describes why this node knows no leader, or returns null if it knows one. */
+    /** Returns an explanation of why this node knows no leader, or null if a leader is known. */
     @Nullable
     String missingLeader() {
         String majority = missingMajority();

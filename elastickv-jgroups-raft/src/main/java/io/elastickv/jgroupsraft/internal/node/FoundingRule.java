@@ -7,9 +7,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether a node with an empty data directory may take part in founding a cluster. The protocol already
- * requires that all founding members are empty. That is not enough once members have been added: the founding members
- * may all have lost their directories while the later members still have the data. Thread-safe.
+ * Decides whether a node with an empty data directory may take part in founding a new cluster. Thread-safe.
+ *
+ * <p>The Raft protocol already requires that all founding members are empty, but that check misses one case. Suppose
+ * that members were added later, and that all founding members then lost their directories. The founding members would
+ * start a new, empty cluster, although the later members still have the data.
  */
 final class FoundingRule implements BooleanSupplier {
 
@@ -53,7 +55,11 @@ final class FoundingRule implements BooleanSupplier {
         return channel.allPeersMatch(this::permitsFounding);
     }
 
-    /** A peer prevents the founding if it belongs to a cluster, or could found another cluster at the same time. */
+    /**
+     * Returns whether this node may found a new cluster although the peer is running. The result is false if the peer
+     * has data of an existing cluster. It is also false if the peer could found a different cluster at the same time,
+     * or if the peer's status is not known yet.
+     */
     private boolean permitsFounding(String peer) {
         PeerStatus status = roster.status(peer);
         return status != null

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/** Changes the members and the leader of the only group, and refuses the changes that need several groups. */
+/**
+ * The administrative operations of a cluster that has a single Raft group. This class changes the group's members and
+ * leader, and refuses operations that need several groups.
+ */
 final class GroupAdmin extends AbstractClusterAdmin {
 
     private static final long LOCAL_VIEW_NANOS = 2_000_000_000L;
@@ -49,8 +52,9 @@ final class GroupAdmin extends AbstractClusterAdmin {
     }
 
     /**
-     * Gives this node a moment to learn of a completed change, so that the caller sees the change in the cluster view.
-     * A node that is far behind does not delay the caller for long.
+     * Waits briefly until this node has learned of a completed member change, so that the caller sees the change in
+     * this node's cluster view. The wait is limited, so that the caller is not delayed for long if this node is far
+     * behind.
      */
     private void awaitLocalView(String node, boolean member, long deadlineNanos) {
         long startNanos = System.nanoTime();
@@ -75,7 +79,10 @@ final class GroupAdmin extends AbstractClusterAdmin {
         removeReplica(GroupRoute.GROUP, node, timeout);
     }
 
-    /** Has no effect on a member, because a drain is a single step. */
+    /**
+     * Does nothing for a member, and throws for any other node. With this engine, draining a node is a single step, so
+     * there is never a drain in progress to cancel.
+     */
     @Override
     public void cancelDrain(String node, Duration timeout) {
         if (!route(GroupRoute.GROUP).replicas().contains(node)) {

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the router and the application's listeners informed about the group's leader and members. The router opens when
- * the node has entered a cluster. All methods except the constructor run on the event loop.
+ * Tells the request router and the application's listeners about changes of the Raft group's leader and members. The
+ * router starts to send requests only when the node has become part of a cluster. All methods except the constructor
+ * run on the event loop.
  */
 final class GroupRoute implements GroupListener {
 
@@ -53,7 +54,8 @@ final class GroupRoute implements GroupListener {
     /**
      * Creates an instance.
      *
-     * @param changed runs after each report of the replica, and may call {@link #open} and {@link #update}
+     * @param changed a callback that runs whenever the local replica reports its status; the callback may call
+     *     {@link #open} and {@link #update}
      * @param failure receives the reason if the local replica fails
      */
     GroupRoute(
@@ -95,7 +97,8 @@ final class GroupRoute implements GroupListener {
 
     private void publishLeader(ShardRoute route) {
         if (leader != null) {
-            // The router forgets a leader after a failed request, so the leader is repeated even if it is unchanged.
+            // Tell the router the leader even if the leader has not changed, because the router forgets the leader
+            // after a failed request.
             route.learn(term, leader);
         }
         ClusterEvent.LeaderChanged current = new ClusterEvent.LeaderChanged(GROUP, term, Optional.ofNullable(leader));
@@ -144,8 +147,9 @@ final class GroupRoute implements GroupListener {
     }
 
     /**
-     * Tells the router who leads, and whether requests may use the local replica. A replica that does not vote, or that
-     * waits for a snapshot, may be far behind and would delay the requests.
+     * Tells the request router which node leads, and whether requests may use the local replica. Requests avoid the
+     * local replica if it is not a voter or is waiting for a snapshot. Such a replica may be far behind and would delay
+     * the requests.
      */
     void update(RaftStatus raft) {
         ShardRoute route = router.route(GROUP);

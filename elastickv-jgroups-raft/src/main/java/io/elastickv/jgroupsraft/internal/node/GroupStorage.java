@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The components that a storage-less node does not have: the data directory with the log, the protocol and the replica.
- * Thread-safe.
+ * The components that only a node that stores data has: the data directory with the log, the Raft protocol and the
+ * replica. Thread-safe.
  */
 final class GroupStorage implements AutoCloseable {
 
@@ -118,7 +118,8 @@ final class GroupStorage implements AutoCloseable {
     /**
      * Schedules the periodic tasks.
      *
-     * @param exporting returns whether a backup needs the state of a group, which then must not write a checkpoint
+     * @param exporting tests whether a backup is currently reading the state of a Raft group. While a backup is
+     *     reading, the group must not write a checkpoint.
      * @param fullnessChanged runs after this node has become full, or has room again
      */
     void begin(IntPredicate exporting, FullNodes fullNodes, Runnable fullnessChanged) {

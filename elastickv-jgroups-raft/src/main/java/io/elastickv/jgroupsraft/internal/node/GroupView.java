@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Shows a cluster that has one group, and that makes no automatic changes. Thread-safe. */
+/**
+ * The view of the cluster that applications get with the jgroups-raft engine. Such a cluster has a single Raft group
+ * and never changes its placement automatically. Thread-safe.
+ */
 final class GroupView extends AbstractClusterView {
 
     private final GroupAdmin admin;

@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node that replicates through jgroups-raft. It owns all of the node's components, and starts and stops them in
- * order; see {@link Lifecycle}. Thread-safe.
+ * A node that replicates through jgroups-raft. This class owns all components of the node, and starts and stops the
+ * components in order (see {@link Lifecycle}). Thread-safe.
  *
  * <p>The protocol's thread runs consensus and writes the log. One event loop applies the committed entries and runs the
  * router. The control thread of {@link NodeThreads} runs the periodic tasks.
@@ -67,7 +67,10 @@ public final class JGroupsRaftNode extends AbstractNode {
     private final Roster roster;
     private final GroupRoute route;
 
-    /** Null if the node is storage-less, in which case {@link #remote} follows the group instead. */
+    /**
+     * The node's log, Raft protocol and replica. The field is null on a storage-less node, which tracks the leader and
+     * the members through {@link #remote} instead.
+     */
     private final @Nullable GroupStorage storage;
 
     private final RemoteGroup remote;
@@ -204,7 +207,10 @@ public final class JGroupsRaftNode extends AbstractNode {
         return id == 0 ? "" : HexFormat.of().toHexDigits(id) + HexFormat.of().toHexDigits(Long.reverse(id));
     }
 
-    /** Handles a change of the leader or the members, which storage-less nodes learn from this node's status. */
+    /**
+     * Handles a change of the leader or the members. Storage-less nodes learn of such a change from the status that
+     * this node sends them.
+     */
     private void groupChanged() {
         updateRoute();
         threads.control(roster::broadcast);
@@ -249,7 +255,7 @@ public final class JGroupsRaftNode extends AbstractNode {
         withStorage(local -> local.shard.stop());
         events.fire(new ClusterEvent.NodeFailed(reason));
         lifecycle.settle();
-        // Leave the view, so that the other nodes treat this node as down and elect another leader at once.
+        // Leave the JGroups view, so that the other nodes treat this node as down and elect another leader at once.
         NodeDisk.closeQuietly(channel);
     }
 

@@ -23,8 +23,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the requests of {@link ControlClient} while this node is the leader. A caller repeats its request until the
- * change is complete, so each answer only reports the current state and starts the next step. Thread-safe.
+ * Answers the administrative requests of {@link ControlClient}, such as member changes, while this node is the leader.
+ * The client repeats a request until the change is complete. An answer therefore does not wait for the change: it
+ * reports the current state and starts the next step. Thread-safe.
  */
 final class LeaderRequests {
 
@@ -71,7 +72,8 @@ final class LeaderRequests {
         List<ReplicaInfo> replicas = new ArrayList<>();
         replicas.add(new ReplicaInfo(self, true, true, raft.lastAppended(), commit, Duration.ZERO));
         for (FollowerProgress peer : raft.followers()) {
-            // A member that has lost its directory still counts toward the size of the group, but has no data to offer.
+            // A member that has lost its data directory still counts toward the size of the Raft group, although it has
+            // no data.
             boolean member = roster.members().contains(peer.name());
             if (member || peer.voter() || roster.isUp(peer.name())) {
                 replicas.add(new ReplicaInfo(
@@ -149,8 +151,15 @@ final class LeaderRequests {
     }
 
     /**
-     * Prevents the addition of a node that has stopped from blocking other changes, and the addition of a slow node
-     * from blocking a removal. A caller that still waits for the addition repeats its request.
+     * Cancels the pending addition of a member if that addition would block the change {@code next}. There are two such
+     * cases:
+     *
+     * <ul>
+     *   <li>The node that is being added has stopped.
+     *   <li>{@code next} is a removal, which should not wait for a slow node to catch up.
+     * </ul>
+     *
+     * <p>Cancelling an addition is harmless, because a caller that still wants the addition repeats its request.
      */
     private void withdrawAdditionFor(Change next) {
         if (started != null && started.add() && (!next.add() || !isActive(started.node()))) {
@@ -176,7 +185,11 @@ final class LeaderRequests {
         return fullNodes.contains(node) ? "the memory of node " + node + " is full" : null;
     }
 
-    /** A change takes effect at once, so the remaining members must be able to commit it without the removed node. */
+    /**
+     * Returns the reason why the node cannot be removed now, or null if it can. A member change takes effect as soon as
+     * it is in the log. The remaining members must therefore be able to commit the removal without the removed node's
+     * help.
+     */
     private @Nullable String obstacleToRemoving(String node, List<String> members) {
         List<String> remaining =
                 members.stream().filter(name -> !name.equals(node)).toList();

@@ -7,8 +7,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the event loop send its messages and complete its callers' futures in batches. Incoming messages arrive on the
- * threads of JGroups, so the idle loop only waits for tasks.
+ * Connects the event loop to the rest of the node, so that the loop sends messages and completes futures in batches.
+ * The loop does not poll the network, because incoming messages arrive on JGroups' threads. An idle loop therefore only
+ * waits for tasks.
  */
 final class LoopSurroundings implements EventLoop.Surroundings {
 

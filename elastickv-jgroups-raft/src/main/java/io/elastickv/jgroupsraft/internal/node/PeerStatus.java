@@ -18,7 +18,8 @@ import java.util.TreeMap;
  *   | cluster version u16 | wall clock i64 | full u8               (strings: u16 length, modified UTF-8)
  * </pre>
  *
- * @param sequence orders the statuses of one run of the sender, because messages may overtake each other
+ * @param sequence a number that grows with each status until the sender restarts. The receiver uses the number to order
+ *     statuses, because messages may overtake each other.
  * @param clusterId the ID of the sender's cluster, or 0 if the sender has not entered a cluster yet
  * @param founders the founding members with which the sender was started
  * @param storageless whether the sender stores no data

@@ -12,8 +12,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Follows the group on a storage-less node, which does not run the protocol. The leader and the members are taken from
- * the statuses of the other nodes. They are only hints, because the node that receives a request checks its own state.
+ * Tracks the leader and the members of the Raft group on a storage-less node. Such a node does not run Raft, so it
+ * takes this information from the status messages of the other nodes. Outdated information is harmless, because the
+ * node that receives a request checks its own state.
  */
 final class RemoteGroup {
 
@@ -27,7 +28,11 @@ final class RemoteGroup {
         this.listener = listener;
     }
 
-    /** Lets JGroups parse the Raft messages that the leader sends to every node in the view. The node ignores them. */
+    /**
+     * Registers the Raft message headers with JGroups. The leader sends Raft messages to every node in the JGroups
+     * view, including storage-less nodes. A storage-less node ignores these messages, but JGroups must be able to parse
+     * them.
+     */
     static void registerHeaders() {
         try {
             MethodHandles.lookup().ensureInitialized(SafeRaft.class);

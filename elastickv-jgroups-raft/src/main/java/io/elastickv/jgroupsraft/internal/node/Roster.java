@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the nodes in the JGroups view, and exchanges a {@link PeerStatus} with them. The statuses feed the shared
- * clock, the list of full nodes and the list of nodes that applications see. Thread-safe.
+ * Tracks the nodes in the JGroups view, and exchanges a {@link PeerStatus} with each of them. The statuses are the
+ * input for the cluster's shared clock, for the list of nodes that have no room for more data, and for the node list
+ * that applications see. Thread-safe.
  */
 final class Roster {
 
@@ -36,8 +37,8 @@ final class Roster {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     /**
-     * How long a node remembers the order of a peer's statuses. After that time, a lower sequence number means that the
-     * peer has restarted.
+     * How long a node remembers the sequence number of a peer's latest status. Within this time, a status with a lower
+     * number counts as a delayed message. After this time, a lower number means that the peer has restarted.
      */
     private static final long ORDER_NANOS = 2 * TIMEOUT_NANOS;
 
@@ -82,7 +83,8 @@ final class Roster {
         this.fullNodes = fullNodes;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
-            // A sender that is not in the view yet gets this node's status when it enters the view.
+            // Reply with this node's status only to the first status after the sender has entered the JGroups view. If
+            // the sender is not in the view yet, it gets this node's status when it enters.
             boolean first = received(from, status);
             responder.reply(first ? own().encode() : new byte[0]);
         });
@@ -197,7 +199,10 @@ final class Roster {
         addresses.keySet().removeIf(node -> !view.contains(node) && !committed.isVoter(node));
     }
 
-    /** Returns the committed members, or the founding members until the cluster has formed. */
+    /**
+     * Returns the members according to the latest committed member change. Until the cluster has formed, returns the
+     * founding members instead.
+     */
     List<String> members() {
         return members.voters();
     }

@@ -54,7 +54,10 @@ final class SupportedSettings {
         }
     }
 
-    /** Describes each setting that has no effect, although ignoring it weakens no guarantee. */
+    /**
+     * Returns a description of each builder setting that this engine ignores. The list covers only settings that can be
+     * ignored without weakening any guarantee.
+     */
     static List<String> ignored(NodeConfig config, EngineSettings settings) {
         List<String> ignored = new ArrayList<>();
         int shards = config.placement().shards();

@@ -13,9 +13,12 @@ import org.jgroups.Address;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The votes that a coordinator has collected in one poll. A voter leaves the choice of the leader to the coordinator,
- * and the coordinator counts each vote only as Raft's voter would have cast it: a candidate wins if a majority of the
- * <em>candidate's</em> members have logs that are not newer than the candidate's log (Raft, section 5.4.1).
+ * The votes that an election's coordinator has collected in one round of voting. A voter does not choose a candidate.
+ * It reports how far its log reaches, and the coordinator picks the leader.
+ *
+ * <p>The coordinator applies Raft's voting rule (section 5.4.1) on behalf of the voters. A voter supports a candidate
+ * if the voter's log is not newer than the candidate's log. A candidate wins if its supporters are a majority of the
+ * members that the <em>candidate's</em> log lists.
  */
 final class Ballot {
 
@@ -29,7 +32,10 @@ final class Ballot {
                     voter -> voter.vote().lastTerm())
             .thenComparingLong(voter -> voter.vote().lastIndex());
 
-    /** The number of the pre-vote, or 0 if the votes are binding. */
+    /**
+     * The sequence number of the pre-vote (a non-binding trial election) for which this ballot collects votes, or 0 in
+     * a real election.
+     */
     final long preVote;
 
     private final Address coordinator;
@@ -55,8 +61,8 @@ final class Ballot {
     }
 
     /**
-     * Returns the winner, or null if no candidate has enough votes yet. The coordinator prefers itself, because it has
-     * just proven that it can reach the voters.
+     * Returns the winner, or null if no candidate has enough votes yet. If several candidates could win, the node that
+     * coordinates the election prefers itself. The votes that it has just received prove that it can reach the voters.
      */
     @Nullable
     Elected winner(boolean mayFound) {
@@ -115,9 +121,11 @@ final class Ballot {
     }
 
     /**
-     * Returns the members of a new cluster if all founders have voted with empty logs and no voter knows another
-     * cluster. A majority is not enough, because it could consist of a node that has lost its data and a node that has
-     * never had any.
+     * Returns the members of a new cluster, or null if no cluster may be founded. Founding requires that all founding
+     * members have voted with empty logs, and that no voter belongs to another cluster.
+     *
+     * <p>A majority of the founding members is not enough to found a cluster. A cluster may already exist, and the
+     * majority could consist of one node that has lost its data and one node that has never received any.
      */
     private @Nullable Members found(Members founders) {
         SortedMap<String, Long> seats = new TreeMap<>();
@@ -128,7 +136,8 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
-        // A voter that has lost its checkpoints may have entries without knowing its cluster.
+        // Any voter with log entries counts as belonging to another cluster unless its cluster ID matches. This
+        // includes a voter that has lost its checkpoints and therefore no longer knows its cluster ID.
         boolean otherCluster = voters.values().stream()
                 .map(Voter::vote)
                 .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());

@@ -28,9 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node's Raft state: the term, the leader and the commit index, and the parts that act on them. The protocol runs
- * in steps. A step handles all waiting messages and calls, and {@link #finishStep} then sends, syncs and delivers once
- * for all of them. Only one thread at a time uses this class and its parts.
+ * One node's Raft state (the term, the leader and the commit index), together with the components that act on this
+ * state. Only one thread at a time uses this class and those components.
+ *
+ * <p>The protocol runs in steps, so that work is batched. A step first handles all waiting messages and calls.
+ * {@link #finishStep} then sends the resulting messages, syncs the log and delivers the committed entries, once for the
+ * whole step.
  */
 final class Consensus {
 
@@ -105,7 +108,10 @@ final class Consensus {
         return raft.getAddress();
     }
 
-    /** Returns the channel's view, followed by the nodes that {@link #admit} has added since its last change. */
+    /**
+     * Returns the nodes with which this node communicates. The list starts with the JGroups view. It ends with any
+     * nodes outside that view that {@link #admit} has accepted since the view last changed.
+     */
     List<Address> view() {
         return view;
     }
@@ -135,7 +141,11 @@ final class Consensus {
         return addresses;
     }
 
-    /** If several nodes in the view have the same raft ID, prefers a node with a seat, and then the newest node. */
+    /**
+     * Updates the mapping from raft IDs to addresses. Several nodes in the JGroups view may have the same raft ID. In
+     * that case, a node whose data directory is registered as that member's directory is preferred, and then the newest
+     * node.
+     */
     private void updateAddresses() {
         Map<String, Address> seated = new HashMap<>();
         Map<String, Address> all = new HashMap<>();
@@ -165,8 +175,9 @@ final class Consensus {
         if (leadership != null) {
             leadership.tick();
         }
-        // The leader sends before its own fsync, so that all disks work at the same time. This is safe because the
-        // leader counts only its durable entries, and never leads the same term again after a restart.
+        // The leader sends new entries before it syncs them to its own disk, so that all disks work at the same time.
+        // This is safe for two reasons. The leader counts itself toward a majority only for entries that it has synced.
+        // And if it crashes and loses unsynced entries, it never leads the same term again.
         replicate();
         forwardedReads.flush();
         if (log.durable() < log.last()) {
@@ -180,7 +191,10 @@ final class Consensus {
         publishAndDeliver();
     }
 
-    /** Publishes first, so that the state learns of a new term before it receives entries of that term. */
+    /**
+     * Publishes this node's Raft status, and then delivers the committed entries. With this order, the state machine
+     * learns of a new term before it receives entries of that term.
+     */
     private void publishAndDeliver() {
         publish();
         delivery.deliver(commitIndex);
@@ -214,7 +228,8 @@ final class Consensus {
             advanceTerm(message.term());
             receiveInCurrentTerm(message);
         } else if (body instanceof Append || body instanceof SnapshotOffer) {
-            // The response tells an outdated leader about the new term, and confirms nothing.
+            // The sender is the leader of an old term. The rejection only tells the sender about the new term, and
+            // acknowledges no entries or reads.
             send(message.from(), new Rejected(-1, 0, 0));
         }
     }
@@ -245,10 +260,16 @@ final class Consensus {
     }
 
     /**
-     * Returns whether to handle a node's message. If the channel's view can hold a majority, other nodes are ignored: a
-     * leader that has missed its exclusion could otherwise keep a follower that cannot send it any requests. If the
-     * view is too small, the sender is added to it, because views cannot merge while their coordinators are cut off
-     * from each other.
+     * Returns whether to handle a message from the sender. Senders in the JGroups view are always accepted. For any
+     * other sender, the result depends on the size of the view.
+     *
+     * <p>If the JGroups view has enough members for a majority, a sender outside the view is ignored. The sender might
+     * be a leader that has not noticed its exclusion from the view. This node would otherwise keep following that
+     * leader, although it cannot send the leader any requests.
+     *
+     * <p>If the JGroups view is too small for a majority, a sender outside the view is accepted and added to this
+     * node's copy of the view. Waiting for JGroups would not help, because two views cannot merge while their
+     * coordinators are cut off from each other.
      */
     private boolean admit(Address sender) {
         if (view.contains(sender) || view.isEmpty()) {
@@ -261,12 +282,18 @@ final class Consensus {
         return true;
     }
 
-    /** Returns whether enough of the addresses have the raft IDs of members to form a majority. */
+    /**
+     * Returns whether the given nodes could form a majority of the Raft group, judging by the raft IDs in their
+     * addresses.
+     */
     boolean mayHoldMajority(List<Address> nodes) {
         return nodes.stream().filter(this::mayBeMember).count() >= log.members().majority();
     }
 
-    /** Returns whether an address has a member's raft ID, or does not reveal its raft ID. */
+    /**
+     * Returns whether the address could belong to a member. The result is true if the address contains the raft ID of a
+     * member, and also if the address contains no raft ID at all.
+     */
     boolean mayBeMember(Address address) {
         String name = address instanceof ExtendedUUID ? Utils.extractRaftId(address) : null;
         return name == null || log.members().seats().containsKey(name);
@@ -287,7 +314,10 @@ final class Consensus {
         return true;
     }
 
-    /** Postpones the timeouts for a node. A sign of life confirms neither entries nor reads. */
+    /**
+     * Records that a node is alive, which postpones the timeouts for that node. Unlike a response, this signal does not
+     * acknowledge any entries and does not confirm any reads.
+     */
     void signOfLife(Address from) {
         if (leadership != null) {
             leadership.signOfLife(from);
@@ -366,7 +396,10 @@ final class Consensus {
         }
     }
 
-    /** Steps down, or stops following. The term stays the same, and this node can never lead that term again. */
+    /**
+     * Makes this node forget who the leader is. If this node was the leader, it steps down. The term stays the same,
+     * and this node can never become the leader of that term afterwards.
+     */
     void forgetLeader() {
         if (leader == null) {
             return;

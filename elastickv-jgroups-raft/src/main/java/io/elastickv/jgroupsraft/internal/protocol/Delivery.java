@@ -44,7 +44,10 @@ final class Delivery {
         return delivered < log.base();
     }
 
-    /** Records the state's progress, and returns whether delivery has been waiting for progress. Thread-safe. */
+    /**
+     * Records that the state machine has applied the entries up to {@code index}. Returns true if the delivery of
+     * further entries was paused until the state machine caught up. Thread-safe.
+     */
     boolean applied(long index) {
         applied = index;
         return waitsForState;
@@ -54,7 +57,10 @@ final class Delivery {
         proposals.add(new Proposal(index, proposal));
     }
 
-    /** Reports an unknown outcome for the proposals after {@code index}, because other entries may replace them. */
+    /**
+     * Reports an unknown outcome for this node's proposals whose log index is above {@code index}. Their outcome is
+     * unknown because other entries may replace them.
+     */
     void abandonAfter(long index) {
         for (Iterator<Proposal> waiting = proposals.iterator(); waiting.hasNext(); ) {
             Proposal proposal = waiting.next();

@@ -5,7 +5,7 @@ package io.elastickv.jgroupsraft.internal.protocol;
  *
  * @param name the node's raft ID
  * @param voter whether the node counts toward a majority
- * @param seated whether the node is a voter and has stored the entry that gave it its seat
+ * @param seated whether the node is a voter and has also stored the log entry that made it a voter
  * @param matchIndex the highest index up to which the node's log is known to equal the leader's log
  * @param active whether the node has responded within the election timeout
  * @param silentNanos the time since the node's last response

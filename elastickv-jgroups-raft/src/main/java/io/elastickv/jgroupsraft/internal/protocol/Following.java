@@ -10,9 +10,9 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the leader's requests on a follower or learner (Raft, section 5.3). The central value is the verified index,
- * up to which the log is proven to equal the log of the current term's leader. The follower neither acknowledges nor
- * commits anything beyond that index.
+ * Handles the leader's requests on a follower or learner (Raft, section 5.3). The class tracks the <em>verified
+ * index</em>. Up to this index, the local log is proven to equal the log of the current leader. The follower never
+ * acknowledges or commits an entry beyond the verified index.
  */
 final class Following {
 
@@ -28,7 +28,10 @@ final class Following {
         this.log = node.log;
     }
 
-    /** Forgets the verified index, because the term has changed or a snapshot has replaced the log. */
+    /**
+     * Forgets how far the local log is known to match the leader's log. Called when the term has changed, and when a
+     * snapshot has replaced the log.
+     */
     void reset() {
         verified = 0;
         round = 0;
@@ -105,7 +108,10 @@ final class Following {
         return index <= verified || log.contains(index, term);
     }
 
-    /** Suggests where the leader should continue. The suggestion is only a hint, so no entry is deleted. */
+    /**
+     * Rejects the leader's request, and suggests an index from which the leader should resend entries. The suggestion
+     * is only a hint, so the follower deletes no entries.
+     */
     private void reject(Received message, long prevIndex, long unmatchedIndex) {
         long hint;
         if (unmatchedIndex > log.last()) {

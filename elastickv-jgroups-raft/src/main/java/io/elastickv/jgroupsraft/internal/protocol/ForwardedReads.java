@@ -11,7 +11,10 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.Address;
 
-/** Asks the leader for read indexes on behalf of a follower or learner. The reads of one step share one request. */
+/**
+ * Serves linearizable reads on a follower or learner by asking the leader for a read index, as in Raft's ReadIndex
+ * protocol. Reads that arrive together share one request to the leader.
+ */
 final class ForwardedReads {
 
     private record Request(long deadline, List<CompletableFuture<ReadIndex>> reads) {}
@@ -23,7 +26,8 @@ final class ForwardedReads {
 
     ForwardedReads(Consensus node, Random random) {
         this.node = node;
-        // A response to a request from before a restart must not match a new request.
+        // Start the request IDs at a random number. A late response to a request from before a restart then cannot
+        // match a new request.
         this.nextId = random.nextLong() >>> 2;
     }
 

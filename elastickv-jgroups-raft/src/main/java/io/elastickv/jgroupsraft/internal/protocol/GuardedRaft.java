@@ -16,14 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the public methods of RAFT through which JMX, probe or application code could bypass the protocol, and keeps
- * RAFT's own state and statistics up to date for these tools. {@link SafeRaft} is the only subclass.
+ * A subclass of jgroups-raft's RAFT protocol that disables RAFT's unsafe public methods. Through those methods, JMX,
+ * JGroups' probe tool or application code could bypass the rules of Raft. This class also keeps RAFT's own fields and
+ * statistics up to date, so that monitoring tools show correct values. {@link SafeRaft} is the only subclass.
  */
 public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
 
     private static final Logger LOG = LoggerFactory.getLogger(GuardedRaft.class);
 
-    /** Replaces RAFT's list, whose modification during a role change would stop the protocol with an exception. */
+    /**
+     * The role listeners. This thread-safe list replaces the list in jgroups-raft's RAFT class. If that list were
+     * modified during a role change, an exception would stop the protocol.
+     */
     private final List<RoleChange> roleListeners = new CopyOnWriteArrayList<>();
 
     private volatile RaftStatus status = RaftStatus.INITIAL;
@@ -32,7 +36,8 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
 
     GuardedRaft() {
         id = RAFT_ID;
-        // The state decides when to write checkpoints, unless an operator sets a limit.
+        // Turn off jgroups-raft's limit on the log size. The state machine decides when to write checkpoints, unless an
+        // operator sets this limit again.
         max_log_size = Long.MAX_VALUE;
     }
 
@@ -51,12 +56,15 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return observed.followers();
     }
 
-    /** Returns an explanation for operators of why this node knows no leader, or null if it knows one. */
+    /** Returns text for operators that explains why this node knows no leader. Returns null if a leader is known. */
     public @Nullable String electionProblem() {
         return observed.electionProblem();
     }
 
-    /** Returns the address of a node that has sent this node a message and is in the view, or null. */
+    /**
+     * Returns the address of the node with the given raft ID, or null if the address is unknown. An address is known
+     * only if the node is in the JGroups view and has sent this node a message.
+     */
     public @Nullable Address addressOf(String raftId) {
         return observed.addresses().get(raftId);
     }
@@ -76,7 +84,11 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return observed.commitIndex();
     }
 
-    /** Returns the coordinator to which this node has sent its vote in this term and since its start, or null. */
+    /**
+     * Returns the node to which this node has sent its vote in the current term. That node is the election's
+     * coordinator, which picks the leader. Returns null if this node has not voted in this term, or has restarted since
+     * it voted.
+     */
     @Override
     public @Nullable Address votedFor() {
         return observed.votedFor();
@@ -163,7 +175,10 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         return setLeaderAndTerm(leader, 0);
     }
 
-    /** Makes this node step down or forget its leader if {@code leader} is null. All other calls are refused. */
+    /**
+     * Supports only one use: if {@code leader} is null, this node forgets who the leader is, and steps down if it was
+     * the leader. A call with any other leader is refused.
+     */
     @Override
     public RAFT setLeaderAndTerm(@Nullable Address leader, long term) {
         if (leader != null || term != 0) {
@@ -186,7 +201,10 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
         throw refused("Replacing the log", "The log is in the node's data directory.");
     }
 
-    /** Accepts only null, which a {@code RaftHandle} that is used for monitoring or member changes passes. */
+    /**
+     * Refuses every state machine except null. Null is accepted because jgroups-raft's {@code RaftHandle} passes null
+     * when the handle is used only for monitoring or member changes.
+     */
     @Override
     public RAFT stateMachine(@Nullable StateMachine machine) {
         if (machine != null) {
@@ -211,7 +229,10 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     @Override
     protected void createCommitTable() {}
 
-    /** Treats a node as a learner also if it has a member's name but not that member's data directory. */
+    /**
+     * Changes the role that jgroups-raft reports for this node. A node that has a member's name but a different data
+     * directory than that member is reported as a learner.
+     */
     @Override
     protected RAFT changeRole(Role role) {
         RaftStatus known = status;

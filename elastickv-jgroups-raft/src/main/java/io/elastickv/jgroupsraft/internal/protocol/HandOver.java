@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the leadership to another member (Raft dissertation, section 3.10). The leader holds back new proposals, waits
- * until its log is committed and the successor has all of it, and then asks the successor to start an election. No
- * proposal is therefore left with an unknown outcome.
+ * Hands the leadership to another member, the successor (Raft dissertation, section 3.10). The leader first holds back
+ * new proposals. It then waits until its whole log is committed and the successor has stored that log. Finally, it asks
+ * the successor to start an election. Because the whole log is committed, no proposal is left with an unknown outcome.
  */
 final class HandOver {
 
@@ -48,7 +48,10 @@ final class HandOver {
         }
     }
 
-    /** Keeps a proposal until the hand-over ends, and returns true. Returns false if no hand-over is running. */
+    /**
+     * If a leadership hand-over is running, stores the proposal until the hand-over ends and returns true. If no
+     * hand-over is running, returns false.
+     */
     boolean holdBack(Runnable proposal) {
         return isRunning() && heldBack.add(proposal);
     }

@@ -10,11 +10,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Confirms reads on the leader (Raft dissertation, section 6.4). A read is confirmed when the term's first entry is
- * committed, and a majority has shown that it was still in this term after the read began.
+ * Confirms linearizable reads on the leader (Raft dissertation, section 6.4). A read is confirmed when two conditions
+ * hold:
  *
- * <p>A follower shows this by echoing a round that began after the read arrived. A follower that forwards a read shows
- * it with the request itself, so in a group of three, a forwarded read needs no round.
+ * <ul>
+ *   <li>The first entry of the leader's term is committed.
+ *   <li>A majority of the members has shown that it was still in the leader's term after the read began.
+ * </ul>
+ *
+ * <p>The leader numbers its rounds of messages, and followers echo the number. If a follower echoes a round that began
+ * after a read arrived, the follower was still in the leader's term after the read began.
+ *
+ * <p>If a follower has forwarded the read, its request already proves that it is in the leader's term. In a group of
+ * three, that follower and the leader are a majority, so a forwarded read needs no round of messages.
  */
 final class LeaderReads {
 
@@ -44,7 +52,8 @@ final class LeaderReads {
 
     void add(Received message, ReadRequest request) {
         Read read = new Read(round + 1, message.sender(), index -> {
-            // Without an answer, the follower gives up when it notices the loss of its leader.
+            // If this node has stopped leading, send no response. The follower fails the read by itself when it notices
+            // that it has lost its leader.
             if (index != null) {
                 node.send(message.from(), new ReadResponse(request.id(), index.index(), index.leaderClockMillis()));
             }
@@ -56,7 +65,10 @@ final class LeaderReads {
         }
     }
 
-    /** Returns the round for the next messages. A new round begins if a read has arrived since the last round began. */
+    /**
+     * Returns the round number that the leader puts into its next messages, and that followers echo to confirm reads.
+     * If a read has arrived since the current round began, a new round begins.
+     */
     long roundToSend() {
         if (!waiting.isEmpty()) {
             round = Math.max(round, waiting.getLast().round());

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The leader's work in one term: replicating to all nodes in the view, committing, and noticing a lost majority. */
+/**
+ * The leader's work in one term. The leader replicates entries to all nodes in the JGroups view, commits entries, and
+ * notices if it loses contact with the majority.
+ */
 final class Leadership {
 
     private static final Logger LOG = LoggerFactory.getLogger(Leadership.class);
@@ -34,7 +37,10 @@ final class Leadership {
     private final long firstIndex;
     private final long startedAt;
 
-    /** Opens the term with an entry, whose commit also commits all entries of earlier terms. */
+    /**
+     * Starts the leader's term by appending a first entry. When that entry is committed, all entries of earlier terms
+     * are committed with it.
+     */
     Leadership(Consensus node, Members members) {
         this.node = node;
         this.log = node.log;
@@ -88,7 +94,10 @@ final class Leadership {
         }
     }
 
-    /** Steps down if this node has been removed or has lost its majority, and otherwise continues member changes. */
+    /**
+     * Does the leader's periodic work. The leader steps down if it has been removed from the group or has lost contact
+     * with the majority. If it stays the leader, it advances the pending member changes.
+     */
     void tick() {
         commit();
         changes.finishCommitted();
@@ -124,12 +133,15 @@ final class Leadership {
         changes.finishCommitted();
     }
 
-    /** Returns whether this node and the peers that pass the test hold a majority of the seats. */
+    /** Returns whether this node, together with the peers that pass the test, forms a majority of the given members. */
     boolean hasMajority(Members members, Predicate<Peer> test) {
         return majorityValue(members, 1, peer -> test.test(peer) ? 1 : 0) > 0;
     }
 
-    /** Returns the active voter with the longest verified log, among the nodes with the given name if there is one. */
+    /**
+     * Returns the responsive voter whose log is known to match the leader's log the furthest. If {@code name} is not
+     * null, only nodes with that name are considered.
+     */
     @Nullable
     Peer bestVoter(@Nullable String name) {
         Peer best = null;
@@ -184,7 +196,7 @@ final class Leadership {
         }
     }
 
-    /** Returns the highest value that a majority of the seats has reached. Each seat counts once. */
+    /** Returns the highest value that a majority of the members has reached. Each member counts only once. */
     private long majorityValue(Members members, long ownValue, ToLongFunction<Peer> peerValue) {
         long[] values = new long[members.seats().size()];
         int position = 0;

@@ -10,18 +10,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members on the leader, one seat at a time (Raft dissertation, chapter 4). A change takes effect when it
- * is appended. The next change starts only when the previous change and the term's first entry are committed, so the
- * majorities of any two lists of members that can be in use at the same time overlap.
+ * Adds and removes members on the leader, one member at a time (Raft dissertation, chapter 4). A change takes effect as
+ * soon as it is appended to the log.
  *
- * <p>A member that returns with a new data directory gets its seat back in two such changes, once it has caught up. The
- * first change vacates the seat, and the second change gives the seat to the new directory.
+ * <p>The leader starts a member change only after the previous change and the first entry of its term are committed. As
+ * a result, if two member lists are in use at the same time, any majority of one list overlaps any majority of the
+ * other.
+ *
+ * <p>A member that has lost its data and returns with a new data directory cannot vote at first. Once the member has
+ * caught up, the leader restores its vote with two member changes. The first change unregisters the member's old
+ * directory, and the second change registers the new directory.
  */
 final class MemberChanges {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberChanges.class);
 
-    /** How many election timeouts a request waits for a node that does not respond. */
+    /**
+     * How long a request for a member change waits for a node that does not respond, as a number of election timeouts.
+     */
     private static final int PATIENCE = 3;
 
     private record Request(InternalCommand.Type type, String name, long deadline, CompletableFuture<byte[]> result) {}
@@ -78,12 +84,18 @@ final class MemberChanges {
         }
     }
 
-    /** Returns whether the newest entry with members is committed. The term's first entry is such an entry. */
+    /**
+     * Returns whether the next member change may start. It may start once the newest log entry that lists the members
+     * is committed. The first entry of each term lists the members too, so the check also covers that entry.
+     */
     private boolean mayChange() {
         return log.membersIndex() <= node.commitIndex();
     }
 
-    /** Returns whether the request has been dealt with, or has to wait. */
+    /**
+     * Tries to add the requested member. Returns true if the request has been handled or refused, and false if the
+     * request has to wait.
+     */
     private boolean add(Request request) {
         Members members = log.members();
         if (members.seats().containsKey(request.name())) {
@@ -144,7 +156,10 @@ final class MemberChanges {
         }
     }
 
-    /** Returns whether the holder of a seat is silent. A second process with the same raft ID must not displace it. */
+    /**
+     * Returns whether the member with this data directory has stopped responding. Only then may another directory take
+     * its place. The check keeps a second process with the same raft ID from displacing a running member.
+     */
     private boolean isGone(Identity holder) {
         return !holder.equals(node.self)
                 && leadership.ageNanos() > node.timing.electionNanos()

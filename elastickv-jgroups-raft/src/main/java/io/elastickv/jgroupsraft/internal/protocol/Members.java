@@ -14,12 +14,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The members of the group. Each member has a seat, and the seat belongs to one data directory, which a random storage
- * ID identifies. A node that has lost its directory therefore has no seat, although its raft ID is unchanged. A vacant
- * seat counts toward the size of the group, but no node votes for it.
+ * The members of the Raft group. Each member has a <em>seat</em>, which is the right to vote under the member's raft
+ * ID. A seat is tied to one data directory, identified by a random storage ID. A node that has lost its directory
+ * therefore loses its seat, although its raft ID is unchanged.
  *
- * @param clusterId identifies the history to which the members belong, or 0 before the first election
- * @param seats the storage ID of each member by raft ID, or {@link #VACANT}
+ * <p>A member's seat (its right to vote) can be vacant, which means that it is tied to no data directory. A vacant seat
+ * still counts toward the size of the group, but no node can cast its vote.
+ *
+ * @param clusterId the ID of the cluster to which the members belong, or 0 before the first election
+ * @param seats maps each member's raft ID to the ID of the data directory with which the member may vote, or to
+ *     {@link #VACANT} if there is no such directory
  */
 public record Members(long clusterId, SortedMap<String, Long> seats) {
 
@@ -36,7 +40,10 @@ public record Members(long clusterId, SortedMap<String, Long> seats) {
         seats = Collections.unmodifiableSortedMap(new TreeMap<>(seats));
     }
 
-    /** Returns the members before the first election, whose seats are all vacant. */
+    /**
+     * Returns the members as they are before the first election. At that point, only their names are known, and no
+     * member is tied to a data directory yet.
+     */
     static Members founders(Collection<String> names) {
         SortedMap<String, Long> seats = new TreeMap<>();
         names.forEach(name -> seats.put(name, VACANT));

@@ -10,9 +10,11 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's stream of entries to one other node in the view. The leader first probes for the point up to which the
- * two logs are equal, and then sends entries without waiting, within a window. No timer resends entries. Instead, each
- * heartbeat names the last entry that was sent, and a node that lacks this entry rejects the heartbeat.
+ * The leader's stream of log entries to one other node. The leader first probes for the index up to which the two logs
+ * are equal. It then sends entries without waiting for responses, up to a limit on unacknowledged bytes.
+ *
+ * <p>The leader detects lost entries through heartbeats, not with a resend timer. Each heartbeat names the last entry
+ * that was sent, and a node that lacks this entry rejects the heartbeat.
  */
 final class Peer {
 
@@ -64,7 +66,10 @@ final class Peer {
         return identity != null && log.members().hasSeat(identity);
     }
 
-    /** Returns whether the node is a voter and knows it. The leader counts a new seat before the node has stored it. */
+    /**
+     * Returns whether the node is a voter and has also stored the log entry that made it a voter. The two can differ,
+     * because the leader counts a new voter as soon as the leader has appended that entry.
+     */
     boolean isSeated() {
         return identity != null
                 && isVoter()
@@ -131,7 +136,10 @@ final class Peer {
         }
     }
 
-    /** Sends new entries, or else a message without entries if the node has to respond or to learn of a commit. */
+    /**
+     * Sends new entries to the node, if there are any. If there are none, sends a message without entries in two cases:
+     * the leader needs a response from the node, or the node has to learn of a new commit index.
+     */
     void send(long round) {
         boolean mustRespond = node.now() >= heartbeatAt || (sentRound < round && isVoter());
         if (needsSnapshot()) {

@@ -18,11 +18,12 @@ import org.jgroups.util.ByteArrayDataOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol's view of the durable {@link Log}. New entries stay in memory until {@link #sync}, so that one write and
- * one fsync cover all entries of a step. The class also knows the term and the members at every index without reading
- * the disk.
+ * The Raft protocol's view of the durable {@link Log}. New entries stay in memory until {@link #sync}, so that one
+ * write and one fsync cover many entries. This class also knows the term and the group's members at every index without
+ * reading the disk.
  *
- * <p>The log holds the entries after {@link #base()}. Of the entry at the base, only the term is known.
+ * <p>The log holds the entries after the index {@link #base()}. The entry at that index itself is no longer available,
+ * and only its term is known.
  */
 final class RaftLog {
 
@@ -37,14 +38,18 @@ final class RaftLog {
     private long durable;
     private long last;
 
-    /** Reads the log, and discards the log if the log does not lead up to the checkpoint at {@code start}. */
+    /**
+     * Reads the log from disk. {@code start} is the position of the checkpoint from which the state was restored. If
+     * the log does not lead up to that position, the log is discarded.
+     */
     RaftLog(Log disk, SnapshotPoint start, Members founders) {
         this.disk = disk;
         last = durable = disk.lastAppended();
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal() && read(1).length() > 0) {
-            // The real first entry, unlike the placeholder that compaction leaves, holds the founding members.
+            // Index 1 can hold either the real first entry or an empty placeholder that compaction has left. The real
+            // first entry is recognized by its content, which is the list of founding members.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());
@@ -109,7 +114,10 @@ final class RaftLog {
         return index >= base && index <= last && termAt(index) == term;
     }
 
-    /** Returns the newest members. Members take effect when their entry is appended. */
+    /**
+     * Returns the newest list of members in the log. A list takes effect as soon as its entry is appended, even before
+     * the entry is committed.
+     */
     Members members() {
         return membersAt(last);
     }
@@ -123,13 +131,19 @@ final class RaftLog {
         return membersByIndex.lastKey();
     }
 
-    /** Returns whether the node has a seat at {@code index} or at any later index. */
+    /**
+     * Returns whether the node, with its current data directory, is a voting member at {@code index} or at any later
+     * index.
+     */
     boolean hasSeatSince(long index, Identity node) {
         return membersAt(index).hasSeat(node)
                 || membersByIndex.tailMap(index, false).values().stream().anyMatch(members -> members.hasSeat(node));
     }
 
-    /** Returns the entries from {@code from} to at most {@code to}. The last entry may exceed {@code maxBytes}. */
+    /**
+     * Returns the entries that start at {@code from}. The result ends at {@code to}, or earlier once its size has
+     * reached {@code maxBytes}. The last entry may take the total size beyond {@code maxBytes}.
+     */
     List<LogEntry> entries(long from, long to, long maxBytes) {
         List<LogEntry> entries = new ArrayList<>();
         long bytes = 0;
@@ -193,8 +207,9 @@ final class RaftLog {
     }
 
     /**
-     * Makes the log consistent with a durable checkpoint at or after the base. The log is kept if it contains the
-     * checkpoint's last entry, because this node may have acknowledged the entries that follow.
+     * Makes the log consistent with a durable checkpoint. The checkpoint must not be older than the start of the log.
+     * If the log contains the checkpoint's last entry, the log is kept, because this node may have acknowledged the
+     * entries that follow. If not, the log is discarded.
      */
     void adopt(SnapshotPoint point) {
         sync();

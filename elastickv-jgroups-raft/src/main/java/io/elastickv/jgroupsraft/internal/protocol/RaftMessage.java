@@ -8,8 +8,9 @@ import org.jgroups.protocols.raft.LogEntry;
  * The content of a protocol message. {@link Wire} maps these records to jgroups-raft's headers. The protocol tolerates
  * messages that are lost, duplicated, delayed or reordered.
  *
- * <p>A <em>round</em> is a counter that the leader sends and a follower echoes. An echo proves that the follower still
- * accepted the leader after that round began. Round 0 asks for no response.
+ * <p>A <em>round</em> is a number that the leader puts into its messages and increases over time. A follower echoes the
+ * number in its response. The echo proves that the follower still accepted the leader after that round began. The
+ * number 0 means that the leader wants no response.
  */
 sealed interface RaftMessage {
 
@@ -21,24 +22,37 @@ sealed interface RaftMessage {
             implements RaftMessage {}
 
     /**
-     * States that the leader wanted to continue after {@code prevIndex}, but that its log starts after {@code index}.
+     * Tells a follower that it needs a snapshot. The follower needs the entries after {@code prevIndex}, but the
+     * leader's log only has the entries after {@code index}.
      */
     record SnapshotOffer(long prevIndex, long index, long term, long round) implements RaftMessage {}
 
     /** States that the follower's log is durable and equal to the leader's log up to {@code index}. */
     record Accepted(long index, long commitIndex, long round) implements RaftMessage {}
 
-    /** States that the follower cannot continue after {@code prevIndex}, and suggests continuing after {@code hint}. */
+    /**
+     * Tells the leader that the follower cannot accept the entries after {@code prevIndex}. The follower suggests that
+     * the leader resend the entries after {@code hint}.
+     */
     record Rejected(long prevIndex, long hint, long round) implements RaftMessage {}
 
-    /** Asks for votes. A positive {@code preVote} numbers a trial run that changes nothing on the receiver. */
+    /**
+     * Asks for votes. If {@code preVote} is positive, the request is a pre-vote with that sequence number. A pre-vote
+     * is a trial election that changes nothing on the receiver.
+     */
     record Poll(long preVote) implements RaftMessage {}
 
-    /** Answers a poll with the end of the voter's log, the voter's members, and whether the voter is able to lead. */
+    /**
+     * Answers a request for votes. The answer contains the term and index of the voter's last log entry, the members
+     * that the voter's log lists, and whether the voter is able to lead.
+     */
     record Vote(long preVote, long lastTerm, long lastIndex, Members members, boolean eligible)
             implements RaftMessage {}
 
-    /** Tells a node that it has won the election, and with which members it starts its term. */
+    /**
+     * Tells a node that it has won the election. The message also contains the list of members with which the new
+     * leader starts its term.
+     */
     record Elected(Address leader, Members members) implements RaftMessage {}
 
     /** Asks the leader for a read index. */

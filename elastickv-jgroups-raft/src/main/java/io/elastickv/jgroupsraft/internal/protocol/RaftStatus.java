@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param term the current term
  * @param leader the raft ID of the leader, or null if no leader is known
- * @param leading whether this node is the leader. A leader accepts proposals at once, but its state is up to date only
- *     after it has applied an entry of {@code term}.
+ * @param leading whether this node is the leader. A new leader accepts proposals at once. However, its state machine is
+ *     up to date only after the leader has applied an entry of {@code term}.
  * @param voter whether this node votes and counts toward a majority
- * @param members the newest members in the log, which may not be committed yet, or the founders if the log is empty
+ * @param members the newest list of members in the log, even if that list is not committed yet. If the log is empty,
+ *     the value is the founding members.
  */
 public record RaftStatus(long term, @Nullable String leader, boolean leading, boolean voter, Members members) {
 

@@ -35,7 +35,10 @@ public interface ReplicatedState {
      */
     void notProposed(Object proposal);
 
-    /** Reports that a proposal entered the log, but that this node lost its leadership before the commit. */
+    /**
+     * Reports that the outcome of a proposal is unknown. The proposal entered the log, but this node lost its
+     * leadership before the entry was committed.
+     */
     void outcomeUnknown(Object proposal);
 
     /** Returns the time that this node, as the leader, reports in a {@link ReadIndex}. */
@@ -47,19 +50,23 @@ public interface ReplicatedState {
     void statusChanged(RaftStatus status);
 
     /**
-     * Writes a checkpoint of everything that was delivered so far, in the background. The protocol calls this method
-     * for jgroups-raft's {@code snapshot} operation and its {@code max_log_size} setting. The state may also write
-     * checkpoints by its own rules, and then calls {@link SafeRaft#compact}.
+     * Writes, in the background, a checkpoint that covers all entries delivered so far. The protocol calls this method
+     * when jgroups-raft's {@code snapshot} operation is invoked, and when the log exceeds {@code max_log_size}.
+     *
+     * <p>An implementation may also write checkpoints on its own initiative. After each such checkpoint, it calls
+     * {@link SafeRaft#compact}.
      *
      * @return a future with the index of the checkpoint, completed when the checkpoint is durable
      */
     CompletableFuture<Long> checkpoint();
 
     /**
-     * Fetches the newest checkpoint of another node, makes it durable, and replaces the state with it. No entries are
-     * delivered until the future completes, and only one installation runs at a time. After a success, delivery
-     * continues with the entry after the returned position. After a failure, the old state must be intact, and delivery
-     * continues where it paused. The future must complete even if the other node dies.
+     * Fetches the newest checkpoint of another node, makes the checkpoint durable, and replaces the state with it. Only
+     * one installation runs at a time. The returned future must complete even if the other node dies.
+     *
+     * <p>The protocol delivers no entries while a snapshot is being installed. If the installation succeeds, delivery
+     * continues with the entry after the returned position. If it fails, the old state must still be intact, and
+     * delivery continues where it paused.
      *
      * @param source the raft ID of the node that has the checkpoint
      * @param minIndex the lowest acceptable index, which is higher than that of every delivered entry

@@ -8,8 +8,9 @@ import org.jgroups.protocols.raft.RaftHeader;
 import org.jgroups.protocols.raft.election.BaseElection;
 
 /**
- * jgroups-raft's ELECTION, with all decisions moved to the thread of {@link SafeRaft}. A vote can therefore never race
- * with an append. {@link Voting} has the rules. This protocol must be below {@code SafeRaft} in the stack.
+ * A replacement for jgroups-raft's ELECTION protocol that makes all decisions on the thread of {@link SafeRaft}. That
+ * thread also appends entries, so a vote can never race with an append. {@link Voting} implements the election rules.
+ * This protocol must be below {@code SafeRaft} in the stack.
  */
 @MBean(description = "Leader election of jgroups-raft, with Elastickv's safety fixes")
 public final class SafeElection extends ELECTION {
@@ -50,7 +51,10 @@ public final class SafeElection extends ELECTION {
         return raft instanceof SafeRaft safe && safe.isCoordinating();
     }
 
-    /** Starts an election if this node is the view's coordinator, and returns whether it is. */
+    /**
+     * Starts an election if this node is the coordinator of the JGroups view. Returns true if this node is that
+     * coordinator.
+     */
     @Override
     public boolean runVotingThread() {
         boolean coordinator = view != null && isViewCoordinator();

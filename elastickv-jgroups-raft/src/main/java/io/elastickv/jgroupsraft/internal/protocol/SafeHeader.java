@@ -10,13 +10,16 @@ import org.jgroups.protocols.raft.RaftHeader;
 import org.jgroups.util.Bits;
 
 /**
- * Adds to each message what jgroups-raft's headers lack: the sender's identity and cluster, and up to three numbers
- * whose meaning depends on the kind of the message (see {@link Wire}). The class is public because JGroups creates its
- * instances.
+ * An additional message header with the data that jgroups-raft's own headers lack. The header contains the sender's
+ * identity, the sender's cluster ID, and up to three numbers. The meaning of the numbers depends on the kind of message
+ * (see {@link Wire}). The class is public because JGroups creates its instances.
  */
 public final class SafeHeader extends RaftHeader {
 
-    /** The header's magic number, and its key in a message that also has a header of jgroups-raft. */
+    /**
+     * The number that identifies this header class to JGroups (its magic number). If a message also has a header of
+     * jgroups-raft, this header is stored in the message under the same number.
+     */
     public static final short ID = 2090;
 
     private static final int FORMAT = 1;

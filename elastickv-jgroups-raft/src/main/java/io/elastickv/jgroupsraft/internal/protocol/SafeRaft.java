@@ -31,9 +31,11 @@ import org.slf4j.LoggerFactory;
  * jgroups-raft's RAFT protocol with the overrides that make it safe (ADR 0049). This class connects JGroups and the
  * {@link ReplicatedState} to {@link Consensus}, which has the rules.
  *
- * <p>Set the raft ID and the founding members, call {@link #attach}, and put the protocol above a {@link SafeElection}.
- * An instance can be started once. After the setup, all methods are thread-safe, and none of Elastickv's own methods
- * blocks. Futures complete on the protocol's thread, so their callbacks must not block either.
+ * <p>To set up an instance, set the raft ID and the founding members, call {@link #attach}, and put the protocol above
+ * a {@link SafeElection}. An instance can be started only once.
+ *
+ * <p>After the setup, all methods are thread-safe. The methods that this class adds to jgroups-raft's API never block.
+ * Futures complete on the protocol's thread, so their callbacks must not block either.
  */
 @MBean(description = "The RAFT protocol of jgroups-raft, with Elastickv's safety fixes")
 public final class SafeRaft extends GuardedRaft {
@@ -65,9 +67,10 @@ public final class SafeRaft extends GuardedRaft {
     /**
      * Sets the log and the state.
      *
-     * @param openLog a log whose writes are durable when they return, and which throws an exception if they fail. The
-     *     caller closes the log after the protocol has stopped.
-     * @param directoryId a random number other than 0 that is created and lost together with the log
+     * @param openLog the open log. Each write must be durable when it returns, and a failed write must throw an
+     *     exception. The caller closes the log after the protocol has stopped.
+     * @param directoryId a random, nonzero number that identifies the log. The number must be stored with the log, so
+     *     that a node that loses its log also gets a new number.
      */
     public SafeRaft attach(Log openLog, long directoryId, ReplicatedState replicated) {
         if (directoryId == Members.VACANT) {
@@ -108,8 +111,9 @@ public final class SafeRaft extends GuardedRaft {
     }
 
     /**
-     * Makes the protocol run without a thread. Messages and calls then wait until {@link #step} is called. With
-     * {@code synchronous(true)}, there is no thread either, and each message or call runs a step at once.
+     * Makes the protocol run without a thread of its own. Messages and calls are then queued until {@link #step} is
+     * called. The setting {@code synchronous(true)} also avoids the thread, but handles each message or call
+     * immediately.
      */
     public SafeRaft manual(boolean withoutThread) {
         manual = withoutThread;
@@ -127,7 +131,8 @@ public final class SafeRaft extends GuardedRaft {
     @Override
     public void init() throws Exception {
         Objects.requireNonNull(raft_id, "The raft ID is not set.");
-        // RAFT.init() registers an address generator, which a fork would add to the application's main channel.
+        // Do not call RAFT.init(), because it registers an address generator. If this protocol runs in a fork stack,
+        // the generator would be added to the application's main channel.
         if (!(stack instanceof ForkProtocolStack)) {
             super.init();
         }
@@ -159,9 +164,16 @@ public final class SafeRaft extends GuardedRaft {
 
     /**
      * Appends a command if this node is the leader of {@code term}. Commands enter the log in the order of the calls.
-     * The state receives {@code proposal} exactly once as an outcome: in a {@link CommittedEntry}, in
-     * {@link ReplicatedState#notProposed} or in {@link ReplicatedState#outcomeUnknown}. The protocol takes ownership of
-     * {@code command}, and the caller limits the bytes that are in flight.
+     * The caller must not modify {@code command} afterwards, and must limit the bytes that are in flight.
+     *
+     * <p>The object {@code proposal} identifies the command when its outcome is reported. The {@link ReplicatedState}
+     * receives the object exactly once, in one of three ways:
+     *
+     * <ul>
+     *   <li>in a {@link CommittedEntry}
+     *   <li>through {@link ReplicatedState#notProposed}
+     *   <li>through {@link ReplicatedState#outcomeUnknown}
+     * </ul>
      */
     public void propose(long term, byte[] command, Object proposal) {
         ReplicatedState replicated = Objects.requireNonNull(state);
@@ -187,20 +199,28 @@ public final class SafeRaft extends GuardedRaft {
         }
     }
 
-    /** Removes the entries that a durable checkpoint covers, as soon as no responding follower needs them. */
+    /**
+     * Removes the log entries that a durable checkpoint covers. If a responsive follower still needs some of these
+     * entries, their removal waits until the follower no longer needs them.
+     */
     public void compact(long checkpointIndex) {
         compact(checkpointIndex, false);
     }
 
-    /** Removes the entries that a durable checkpoint covers, optionally even if followers still need them. */
+    /**
+     * Removes the log entries that a durable checkpoint covers. If {@code ignoreFollowers} is true, entries are removed
+     * even if followers still need them.
+     */
     public void compact(long checkpointIndex, boolean ignoreFollowers) {
         submit(consensus -> consensus.snapshots.compact(checkpointIndex, ignoreFollowers), () -> {});
     }
 
     /**
-     * Hands the leadership to a member, or to the most up-to-date member if {@code target} is null. The future
-     * completes when this node knows the new leader. It fails with {@link NotLeaderException} if this node does not
-     * lead, and with another {@link IllegalStateException} if the member does not take over.
+     * Hands the leadership to the member {@code target}, or to the most up-to-date member if {@code target} is null.
+     * The future completes when this node knows the new leader.
+     *
+     * <p>If this node is not the leader, the future fails with {@link NotLeaderException}. If the chosen member does
+     * not take over, the future fails with a different {@link IllegalStateException}.
      */
     public CompletableFuture<Void> transferLeadership(@Nullable String target) {
         CompletableFuture<Void> result = new CompletableFuture<>();
@@ -232,7 +252,7 @@ public final class SafeRaft extends GuardedRaft {
     public String dumpLog(long count) {
         StringBuilder text = new StringBuilder();
         long last = lastAppended();
-        // Each entry is read separately, so that a long dump does not stop the protocol.
+        // Read each entry in a separate task, so that dumping a long log does not hold up the protocol's thread.
         for (long index = Math.max(firstIndex(), last - count); index <= last; index++) {
             long wanted = index;
             text.append(steps.betweenSteps(() -> wanted < firstIndex() || wanted > lastAppended()
@@ -276,10 +296,17 @@ public final class SafeRaft extends GuardedRaft {
     }
 
     /**
-     * Adds or removes a member for {@code addServer}, {@code removeServer} and REDIRECT. A node is added once it runs
-     * as a learner and has caught up. The future fails with {@link NotLeaderException}, with
-     * {@link OutcomeUnknownException}, or with an {@link IllegalStateException} that explains a refusal. Canceling the
-     * future withdraws a change that has not begun.
+     * Adds or removes a member. This method implements jgroups-raft's {@code addServer} and {@code removeServer}, and
+     * the same requests through its REDIRECT protocol. A node is added once it runs as a learner and has caught up.
+     * Canceling the future withdraws a change that has not begun.
+     *
+     * <p>The future of a member change can fail with three exceptions:
+     *
+     * <ul>
+     *   <li>{@link NotLeaderException}
+     *   <li>{@link OutcomeUnknownException}
+     *   <li>an {@link IllegalStateException} that explains why the change was refused
+     * </ul>
      */
     @Override
     protected CompletableFuture<byte[]> changeMembers(String name, InternalCommand.Type type) {
@@ -304,8 +331,9 @@ public final class SafeRaft extends GuardedRaft {
     }
 
     /**
-     * Consumes the user-defined event with which the channel reports that a large Raft message to or from an address is
-     * making progress. Heartbeats wait behind such a message, so the event counts as a sign of life.
+     * Handles the event with which the channel reports that a large Raft message to or from a node is making progress.
+     * The event counts as a sign that the node is alive, because the usual heartbeats are stuck behind the large
+     * message. The event is not passed further up the stack.
      */
     @Override
     public @Nullable Object up(Event event) {

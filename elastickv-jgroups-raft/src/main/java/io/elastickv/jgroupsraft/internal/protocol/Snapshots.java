@@ -6,18 +6,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the log consistent with the state's checkpoints. The state writes, transfers and installs checkpoints in the
- * background. The log changes only after a checkpoint is durable, so a crash at any point leaves either the old state
- * or a checkpoint that {@link RaftLog} adopts at the next start.
+ * Keeps the Raft log consistent with the state machine's checkpoints, which are written, transferred and installed in
+ * the background. The log is changed only after a checkpoint is durable. A crash therefore leaves either the old state
+ * or a complete checkpoint. In the second case, {@link RaftLog} adjusts the log to the checkpoint at the next start.
  */
 final class Snapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
-    /** The size beyond which the leader no longer keeps entries for followers that lag behind a checkpoint. */
+    /**
+     * The log size beyond which the leader stops waiting for slow followers. The leader then removes the entries that a
+     * checkpoint covers, even if a follower still needs them.
+     */
     private static final long MAX_RETAINED_BYTES = 1L << 30;
 
-    /** How many election timeouts the leader keeps entries for a follower that is in the view but silent. */
+    /**
+     * How long the leader keeps log entries for a follower that is in the JGroups view but does not respond, as a
+     * number of election timeouts.
+     */
     private static final int PATIENCE = 10;
 
     private final Consensus node;
@@ -67,7 +73,8 @@ final class Snapshots {
         }
         node.advanceTerm(point.term());
         if (!log.contains(point.index(), point.term())) {
-            // Votes, acknowledgements and leadership all refer to the log that is about to be discarded.
+            // The snapshot is about to replace the log. Reset everything that was based on the old log: this node's
+            // leader or leadership, its acknowledgements, and its candidacy in a running election.
             node.forgetLeader();
             node.following.reset();
             node.voting.withdrawCandidacy();
@@ -100,7 +107,8 @@ final class Snapshots {
             checkpointIndex = covered;
             node.raft.countSnapshot();
         }
-        // An installation may return a checkpoint at the index that was asked for, which the log must still reach.
+        // Do not compact the log while a snapshot is being installed. The snapshot may end exactly at the index that
+        // was requested, and the log must not have been compacted beyond that index.
         if (!installing) {
             log.compact(ignoreFollowers ? covered : Math.min(covered, neededAfter()));
         }
@@ -133,7 +141,10 @@ final class Snapshots {
         }
     }
 
-    /** Returns the index after which some follower needs the log, including a follower that fetches a snapshot. */
+    /**
+     * Returns the highest index up to which the log can be compacted without removing entries that a follower still
+     * needs. Followers that are fetching a snapshot count too.
+     */
     private long neededAfter() {
         long index = Long.MAX_VALUE;
         Leadership leadership = node.leadership();

@@ -15,9 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link Consensus} in steps, on a thread or on request. Any exception in a step ends the protocol for good,
- * because the node can no longer know what its log contains. The thread is never interrupted, because an interrupt
- * would close the log's files.
+ * Runs {@link Consensus} in steps, each of which handles all waiting messages and calls. The steps run either on a
+ * dedicated thread or on request. The dedicated thread is never interrupted, because an interrupt would close the log's
+ * files.
+ *
+ * <p>Any exception in a step stops the Raft protocol permanently, because the node can then no longer know what its log
+ * contains.
  */
 final class StepRunner {
 

@@ -1,10 +1,12 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 /**
- * The protocol's intervals. They affect only how quickly the group reacts, never whether it is safe.
+ * The heartbeat interval and the election timeout of the Raft protocol. These values affect how quickly the group
+ * reacts to failures. Safety never depends on them.
  *
- * @param heartbeatNanos the longest time for which a leader does not ask a follower for a response
- * @param electionNanos the silence after which a follower gives up on its leader, and a leader on its majority
+ * @param heartbeatNanos the maximum time between two messages in which the leader asks a follower for a response
+ * @param electionNanos the election timeout. A follower that has not heard from its leader for this long gives up on
+ *     the leader. A leader that has not heard from a majority for this long steps down.
  */
 record Timing(long heartbeatNanos, long electionNanos) {
 
@@ -23,8 +25,9 @@ record Timing(long heartbeatNanos, long electionNanos) {
     }
 
     /**
-     * Returns the most by which one step advances the protocol's time. A longer gap means that this node was paused,
-     * which is no reason to suspect other nodes.
+     * Returns the maximum amount by which the protocol's own clock advances between two runs of the protocol. If more
+     * real time has passed, this node was paused. The cap keeps the node from mistaking its own pause for a failure of
+     * other nodes.
      */
     long maxStepNanos() {
         return Math.max(2 * heartbeatNanos, electionNanos / 4);

@@ -10,18 +10,25 @@ import org.jgroups.Address;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs elections. As in jgroups-raft, a coordinator starts a term, collects the ends of the logs, and names the leader.
+ * Runs elections. As in jgroups-raft, one node acts as the election's coordinator. The coordinator starts a new term,
+ * asks every node how far its log reaches, and then names the leader.
  *
- * <p>A node votes only for the poll that raises its term. The durable term therefore also records the vote, and no node
- * votes twice in a term, even across a restart. A coordinator names at most one leader per term, and the leader accepts
- * only if it still remembers its own vote.
+ * <p>A node votes only when a request for votes raises its term. Terms are stored durably, so a node cannot vote twice
+ * in one term, even after a restart.
  *
- * <p>Any member without a leader may coordinate, with delays that follow the order of the view. A pre-vote comes first,
- * so a node that cannot win raises no terms and cannot disturb a working leader.
+ * <p>The coordinator of an election names at most one leader per term. The named node accepts the leadership only if it
+ * still remembers that it voted in this election.
+ *
+ * <p>Any member that knows no leader may coordinate an election. Members wait before they start, and the wait grows
+ * with a member's position in the JGroups view. Each election begins with a non-binding pre-vote. A node that cannot
+ * win therefore raises no terms and cannot disturb a working leader.
  */
 final class Voting {
 
-    /** Nodes beyond this position in the view wait equally long. A view may contain many nodes that are not members. */
+    /**
+     * Caps the wait before a node starts an election. The wait grows with the node's position in the JGroups view, but
+     * only up to this position. The cap is needed because a view may contain many nodes that are not members.
+     */
     private static final int MAX_RANK = 4;
 
     private final Consensus node;
@@ -70,7 +77,8 @@ final class Voting {
         if (preVotes != null) {
             problem = preVotes.problem();
         }
-        // Answers to the previous attempt stay valid for a while, because the network may be slower than the retry.
+        // When retrying a pre-vote, keep the answers to the previous attempt for up to one election timeout. On a slow
+        // network, the answers may arrive only after the retry has started.
         if (preVotes == null || node.now() > preVoteStartedAt + node.timing.electionNanos()) {
             preVotes = new Ballot(node.address(), ++preVoteNumber);
             preVoteStartedAt = node.now();
@@ -92,8 +100,9 @@ final class Voting {
             if (node.leader() == null && node.now() >= electionEndsAt) {
                 node.send(message.from(), ownVote(poll.preVote()));
                 if (preVotes != null && message.from().compareTo(node.address()) < 0 && mayGiveWay()) {
-                    // Two coordinators that start the same term would split the votes. Comparing the addresses
-                    // lets exactly one of them give way, even if their views differ.
+                    // Two nodes are trying to coordinate an election. If both started the same term, they would split
+                    // the votes, so the node with the higher address gives way. Both nodes compare the addresses alike,
+                    // even if their JGroups views differ.
                     problem = preVotes.problem();
                     preVotes = null;
                 }
@@ -104,7 +113,10 @@ final class Voting {
         }
     }
 
-    /** Limits the time for giving way, because the other coordinator may be unable to receive any votes. */
+    /**
+     * Returns whether this node should still let another node coordinate the election. This node gives way for at most
+     * one election timeout, because the other node may be unable to receive any votes.
+     */
     private boolean mayGiveWay() {
         givesWayUntil = Math.min(givesWayUntil, node.now() + node.timing.electionNanos());
         return node.now() < givesWayUntil;
@@ -125,7 +137,10 @@ final class Voting {
         }
     }
 
-    /** Makes sure that this node does not become the leader because of a vote that it has already sent. */
+    /**
+     * Withdraws this node from the running election. The vote that this node has already sent also offered it as a
+     * candidate. After this call, the node refuses the leadership if the coordinator names it.
+     */
     void withdrawCandidacy() {
         mayAccept = false;
     }
@@ -167,12 +182,14 @@ final class Voting {
         node.advanceTerm(term);
         votedFor = coordinator;
         mayAccept = true;
-        // A longer election timeout indicates slow disks or a slow network, where the votes also take longer.
+        // Wait longer for the election's result if the election timeout is long. A long election timeout indicates slow
+        // disks or a slow network, where votes also take longer.
         electionEndsAt =
                 node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
         if (node.now() >= givesWayUntil) {
-            // Coordinators that no longer give way avoid repeated split votes by a random delay, as in standard Raft.
+            // This node has stopped giving way to other nodes that coordinate an election. To avoid repeated split
+            // votes, it adds a random delay instead, as in standard Raft.
             nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
         }
     }
@@ -188,7 +205,9 @@ final class Voting {
     }
 
     private void count(Ballot ballot) {
-        // A node in the view that has not answered may belong to an existing cluster, whose leader will soon call.
+        // Found a new cluster only if all nodes in the JGroups view have answered, or if the view has been stable for
+        // an election timeout. A node that has not answered may belong to an existing cluster, whose leader will soon
+        // contact this node.
         boolean mayFound = ballot.hasVotesOf(node.view()) || node.now() - viewChangedAt > node.timing.electionNanos();
         Elected winner = ballot.winner(mayFound);
         if (winner == null) {
@@ -208,13 +227,18 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        // After an interrupted member change, a learner may be the only node that can win. The learner then commits
-        // the first entry of its term and hands over. A ballot prefers every candidate that has a seat.
+        // A learner may also offer to lead. After an interrupted member change, a learner may be the only node that can
+        // win. Such a learner commits the first entry of its term, and then hands the leadership over. If a voting
+        // member can win, the coordinator always prefers that member.
         boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }
 
-    /** A leader replicates only to its view, and applies no entries while it lacks or installs a snapshot. */
+    /**
+     * Returns whether this node could work as the leader. Its JGroups view must be large enough for a majority, because
+     * a leader replicates only to the nodes in its view. The node must also neither need nor be installing a snapshot,
+     * because it cannot apply entries during that time.
+     */
     private boolean couldServe() {
         return node.mayHoldMajority(node.view()) && !node.delivery.hasGap() && !node.snapshots.isInstalling();
     }
@@ -224,8 +248,9 @@ final class Voting {
     }
 
     /**
-     * Returns whether this node is or may still be a member. A node whose removal is not known to be committed may be
-     * the only node that can win (Raft dissertation, section 4.2.2).
+     * Returns whether this node counts as a member for elections. A node that has been removed still counts until it
+     * knows that the removal is committed. Until then, it may be the only node that can win an election (Raft
+     * dissertation, section 4.2.2).
      */
     private boolean isMember() {
         Members members = node.log.members();
@@ -243,7 +268,10 @@ final class Voting {
         return heartbeats == 0 ? 0 : (long) ((heartbeats + random.nextDouble() / 2) * node.timing.heartbeatNanos());
     }
 
-    /** Returns how many nodes before this node in the view may be members. Learners and clients do not count. */
+    /**
+     * Returns the number of possible members that come before this node in the JGroups view. Learners and clients are
+     * not counted.
+     */
     private int rank() {
         int rank = 0;
         for (Address earlier : node.view()) {

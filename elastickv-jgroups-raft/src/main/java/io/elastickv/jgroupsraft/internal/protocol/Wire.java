@@ -32,9 +32,9 @@ import org.jgroups.protocols.raft.election.VoteRequest;
 import org.jgroups.protocols.raft.election.VoteResponse;
 
 /**
- * Converts between {@link RaftMessage}s and JGroups messages. A message has jgroups-raft's own header and payload, plus
- * a {@link SafeHeader}. The three messages that jgroups-raft does not know have only the {@code SafeHeader}, under the
- * ID of RAFT.
+ * Converts between {@link RaftMessage}s and JGroups messages. Most messages have jgroups-raft's own header and payload,
+ * plus a {@link SafeHeader}. Three kinds of message do not exist in jgroups-raft. These messages have only the
+ * {@code SafeHeader}, which is stored under the protocol ID of RAFT.
  */
 final class Wire {
 
@@ -75,7 +75,8 @@ final class Wire {
         extra.sender = message.sender();
         Message encoded = encode(to, message.from(), message.term(), message.body(), extra);
         boolean hasStockHeader = encoded.getNumHeaders() > 0;
-        // JGroups' flow control would block the protocol's thread on one slow node. The leader has its own window.
+        // Bypass JGroups' flow control, because one slow node would make it block the protocol's thread. The leader has
+        // its own limit on the unacknowledged bytes for each follower.
         return encoded.putHeader(hasStockHeader ? SafeHeader.ID : RAFT, extra).setFlag(Message.Flag.NO_FC);
     }
 

@@ -14,10 +14,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Applies committed log entries to the state machine in bounded steps. This class is used only on the event loop.
  *
- * <p>The state machine derives versions and session IDs from the index of a command, so each command needs an index of
- * its own, although many commands share a log entry. The <em>command index</em> therefore advances by one for each
- * command, and by one for each entry without commands. It depends only on the committed log. A checkpoint stores both
- * indexes, and is always taken between two entries.
+ * <p>Many commands share one log entry, but each command needs an index of its own, because the state machine derives
+ * versions and session IDs from that index. This class therefore counts a separate <em>command index</em>. The command
+ * index advances by one for each command, and by one for each log entry without commands.
+ *
+ * <p>The command index depends only on the committed log, so it is the same on all replicas. A checkpoint stores both
+ * the command index and the log index, and is always taken between two log entries.
  */
 final class Applier {
 

@@ -39,13 +39,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica of the engine's only group. {@link SafeRaft} decides on its own thread which entries are committed.
- * {@link ProtocolEvents} moves the protocol's events to the event loop, where the state machine, the lock table and the
- * router run. The commands of one loop iteration share a log entry, and the reads of one iteration share a ReadIndex
- * request.
+ * The local replica of the engine's only Raft group. {@link SafeRaft} decides on its own thread which entries are
+ * committed. {@link ProtocolEvents} passes these decisions to the event loop, which runs the state machine, the lock
+ * table and the request router.
  *
- * <p>The event loop learns of a leadership change later than the protocol does. Each batch therefore names the term
- * that the event loop knew when the lock table admitted its commands, and the protocol refuses a batch of another term.
+ * <p>The replica batches its work. All commands from one iteration of the event loop share a log entry, and all reads
+ * from one iteration share a ReadIndex request.
+ *
+ * <p>The event loop learns of a leadership change later than the Raft protocol does, so it may accept commands based on
+ * the locks of an old term. To keep such commands out of the log, each batch of commands carries the term in which the
+ * event loop accepted it. The protocol refuses the batch if the current term is different.
  *
  * <p>The methods must be called on the event loop, unless they are documented as thread-safe. An exception from the
  * state machine stops the replica and the protocol permanently, so that the node neither votes nor acknowledges
@@ -79,7 +82,10 @@ public final class JGroupsReplica implements CheckpointedReplica {
 
     private volatile @Nullable SafeRaft raft;
 
-    /** The value of {@link #clockMillis()} in the latest step, for the protocol's thread. */
+    /**
+     * A copy of {@link #clockMillis()} that the protocol's thread can read. The event loop updates the copy each time
+     * it runs the replica.
+     */
     private volatile long lastClockMillis;
 
     private RaftStatus raftStatus = RaftStatus.INITIAL;
@@ -280,7 +286,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
 
     // ---- events from the protocol
 
-    /** Returns a recent value of {@link #clockMillis()}, but at least the wall-clock time. Thread-safe. */
+    /** Returns the maximum of the wall-clock time and a recent value of {@link #clockMillis()}. Thread-safe. */
     long recentClockMillis() {
         return Math.max(loop.wallMillis(), lastClockMillis);
     }
@@ -295,7 +301,8 @@ public final class JGroupsReplica implements CheckpointedReplica {
         published.update(next, raft().commitIndex());
         if (next.leading() != previous.leading() || next.term() != previous.term()) {
             freeze.breakUp("the leadership changed");
-            // The lock table of this term has not seen the waiting commands.
+            // Refuse the commands that are still waiting to be proposed. They were checked against the locks of the
+            // previous leadership, and the new term's lock table does not know them.
             proposals.refuseWaiting(Refusal.NOT_LEADER, next.leader());
         }
     }
@@ -365,7 +372,8 @@ public final class JGroupsReplica implements CheckpointedReplica {
         }
         recovery.applied(applier.index());
         reads.serve(applier.index());
-        // A leader's state is complete once the leader has applied an entry of its own term and all its batches.
+        // The leader's state is complete only when two conditions hold. The leader must have applied an entry of its
+        // own term, and every batch of commands that it has proposed must have ended.
         if (applier.term() == raftStatus.term() && !proposals.hasSubmitted()) {
             freeze.settle(nowNanos, applier.receivedIndex(), applier.index(), raftStatus.term());
         }

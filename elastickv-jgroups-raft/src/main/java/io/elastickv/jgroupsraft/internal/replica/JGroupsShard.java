@@ -26,12 +26,15 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 
 /**
- * The node's only shard, which owns all slots. It consists of the state machine, the replica, and the components that
- * write checkpoints and transfer them to other nodes. Thread-safe.
+ * The node's only shard, which owns all slots. The shard consists of the state machine, the replica, and the components
+ * that write checkpoints and send checkpoints to other nodes. Thread-safe.
  */
 public final class JGroupsShard implements LocalShard, AutoCloseable {
 
-    /** The ownership epoch of the shard, which never changes because slots never move. */
+    /**
+     * The shard's epoch, which is the version number of its set of slots. The epoch is constant, because slots never
+     * move with this engine.
+     */
     public static final long EPOCH = 1;
 
     private final NodeThreads threads;
@@ -83,7 +86,8 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
 
     /**
      * Restores the state from the newest usable checkpoint, and registers the RPC handlers that serve snapshots. This
-     * method blocks while it reads the checkpoint. The protocol delivers the later log entries after it has started.
+     * method blocks while it reads the checkpoint. The log entries after the checkpoint are applied later, once the
+     * Raft protocol has started.
      *
      * @throws IllegalStateException if a problem on this machine prevents reading the checkpoints
      */
@@ -121,9 +125,9 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     }
 
     /**
-     * Blocks until the replica has applied the entries that its log records as committed, so that local reads do not
-     * miss them. Returns earlier if the replica stops or needs a snapshot. The protocol and the event loop must be
-     * running.
+     * Blocks until the replica has applied all entries that its own log records as committed. Local reads could
+     * otherwise miss these entries. The method returns early if the replica stops or needs a snapshot. The Raft
+     * protocol and the event loop must already be running.
      */
     public void awaitReplay() {
         recovery.awaitReplay();
@@ -154,7 +158,10 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
         return endpoint;
     }
 
-    /** Returns the checkpoint files and their readers. The indexes that this object uses are command indexes. */
+    /**
+     * Returns the checkpoint files and their readers. The returned object identifies a checkpoint by its command index,
+     * which counts commands, and not by its index in the Raft log.
+     */
     public ShardCheckpoints checkpoints() {
         return checkpoints;
     }
@@ -164,7 +171,10 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
         return figures;
     }
 
-    /** Prevents checkpoints while {@code byOthers} reports that a backup is using the state of the given group. */
+    /**
+     * Prevents checkpoints while a backup is using the state. {@code byOthers} takes the ID of a Raft group and returns
+     * whether a backup is currently using that group's state.
+     */
     public void excludeCheckpointsWhile(IntPredicate byOthers) {
         checkpointer.excludeWhile(byOthers);
     }

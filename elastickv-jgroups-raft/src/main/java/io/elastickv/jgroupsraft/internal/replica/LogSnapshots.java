@@ -13,8 +13,9 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Presents the replica's checkpoints by log index. The files, and the nodes that transfer them, identify a checkpoint
- * by its command index (see {@link Applier}).
+ * Translates between two ways of identifying a checkpoint. The Raft protocol uses the log index. The checkpoint files,
+ * and the nodes that transfer the files, use the command index, which counts the individual commands in the log entries
+ * (see {@link Applier}).
  */
 final class LogSnapshots implements GroupSnapshots {
 
@@ -22,10 +23,16 @@ final class LogSnapshots implements GroupSnapshots {
     private final ShardStateMachine machine;
     private final Applier applier;
 
-    /** The log indexes by command index, also for the deleted checkpoints that another node may still be reading. */
+    /**
+     * Maps the command index of each checkpoint to its log index. The map also covers deleted checkpoints that another
+     * node may still be reading.
+     */
     private final ConcurrentNavigableMap<Long, Long> logIndexes = new ConcurrentSkipListMap<>();
 
-    /** The command index of the newest fetched snapshot that was too old for the protocol. */
+    /**
+     * The command index of the newest snapshot that was fetched but then rejected, because it did not reach the log
+     * index that the Raft protocol needed.
+     */
     private volatile long rejectedCommandIndex;
 
     LogSnapshots(ShardCheckpoints files, ShardStateMachine machine, Applier applier) {
@@ -91,7 +98,8 @@ final class LogSnapshots implements GroupSnapshots {
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
-        // The command index that corresponds to leastIndex is unknown, but it cannot be lower than these values.
+        // The snapshot files are selected by command index, but leastIndex is a log index. The matching command index
+        // is unknown, so ask for a lower bound of it.
         long leastCommandIndex = Math.max(leastIndex, Math.max(machine.appliedIndex(), rejectedCommandIndex) + 1);
         files.fetch(node, leastCommandIndex, new FetchCallback() {
             @Override

@@ -24,12 +24,16 @@ final class Proposals {
     /** The approximate heap that a proposal occupies in addition to its command. */
     private static final int COMMAND_OVERHEAD_BYTES = 32;
 
-    /** A batch counts as small if its size is below the limit on uncommitted bytes divided by this number. */
+    /**
+     * Defines which batches of commands count as small. A batch is small if its size is below
+     * {@code limit / SMALL_DIVISOR}, where {@code limit} is the maximum number of uncommitted bytes.
+     */
     private static final int SMALL_DIVISOR = 64;
 
     /**
-     * Small batches may exceed the limit on uncommitted bytes by the limit divided by this number, so that large values
-     * cannot crowd out small commands such as the renewal of a lock.
+     * Defines the extra room for small batches of commands. Small batches may exceed the limit on uncommitted bytes by
+     * {@code limit / RESERVE_DIVISOR}. This reserve keeps large values from crowding out small commands, such as the
+     * renewal of a lock.
      */
     private static final int RESERVE_DIVISOR = 8;
 
@@ -52,7 +56,10 @@ final class Proposals {
     /** The batches that have not been submitted yet, oldest first. */
     private final ArrayDeque<Batch> waiting = new ArrayDeque<>();
 
-    /** All batches from the oldest one that has not ended, including the waiting batches. */
+    /**
+     * The oldest batch whose outcome is not known yet, followed by all later batches. The later batches include those
+     * that have not been submitted yet.
+     */
     private final ArrayDeque<Batch> inProgress = new ArrayDeque<>();
 
     private long uncommittedBytes;
@@ -90,7 +97,10 @@ final class Proposals {
         return uncommittedBytes > 0;
     }
 
-    /** Passes each waiting batch with its log entry to {@code log}, or refuses the batch if too much is uncommitted. */
+    /**
+     * Submits the waiting batches by passing each batch and its log entry to {@code log}. If the limit on uncommitted
+     * bytes has been reached, a batch is refused instead.
+     */
     void submit(BiConsumer<byte[], Batch> log) {
         for (Batch batch : takeWaiting()) {
             byte[] entry = fits(batch) ? encode(batch) : null;
@@ -104,7 +114,10 @@ final class Proposals {
         }
     }
 
-    /** Removes the waiting batches first, because a callback may add a proposal while they are being handled. */
+    /**
+     * Removes and returns the waiting batches. The batches are removed before they are handled, because a callback may
+     * add a new proposal during the handling.
+     */
     private List<Batch> takeWaiting() {
         List<Batch> taken = waiting.isEmpty() ? List.of() : new ArrayList<>(waiting);
         waiting.clear();
@@ -114,7 +127,7 @@ final class Proposals {
     private boolean fits(Batch batch) {
         boolean small = batch.bytes < maxUncommittedBytes / SMALL_DIVISOR;
         long limit = maxUncommittedBytes + (small ? maxUncommittedBytes / RESERVE_DIVISOR : 0);
-        // A batch that exceeds the limit on its own is accepted when nothing else is uncommitted.
+        // If nothing else is uncommitted, accept a batch even if it is larger than the limit on uncommitted bytes.
         return uncommittedBytes == 0 || uncommittedBytes + batch.bytes <= limit;
     }
 
@@ -184,7 +197,8 @@ final class Proposals {
             answers.deliver(() -> outcome.accept(callback));
         }
         batch.commands.clear();
-        // A refusal can overtake the result of an earlier batch, so the tasks of a batch also wait for earlier batches.
+        // Run the tasks that wait for a batch only when all earlier batches have ended too. Batches can end out of
+        // order, because a batch may be refused while an earlier batch still waits for its result.
         Batch oldest;
         while ((oldest = inProgress.peek()) != null && oldest.ended) {
             inProgress.remove();

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores the state after a start. Recovery first loads a checkpoint. The protocol then delivers the later entries
- * that the log records as committed, which needs no leader. Thread-safe.
+ * Restores the replica's state after a start. Recovery first loads a checkpoint. The Raft protocol then replays the
+ * later entries that the local log records as committed. This replay works even if the group has no leader.
+ * Thread-safe.
  */
 final class Recovery {
 
@@ -53,7 +54,8 @@ final class Recovery {
             } catch (IOException | RuntimeException e) {
                 Optional<String> advice = FileErrors.advice(e);
                 if (advice.isPresent()) {
-                    // The checkpoint is not damaged, so the replica must not continue as if it had lost its state.
+                    // The error lies with the environment, and the checkpoint itself is not damaged. Fail the start
+                    // instead of continuing as if the replica had lost its state.
                     throw new IllegalStateException(
                             "a checkpoint cannot be read: " + e.getMessage() + ". " + advice.get() + ".", e);
                 }

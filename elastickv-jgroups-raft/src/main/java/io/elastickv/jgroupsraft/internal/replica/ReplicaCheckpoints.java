@@ -48,7 +48,10 @@ final class ReplicaCheckpoints {
         this.scheduleCheckpoint = scheduleCheckpoint;
     }
 
-    /** Repeats the request for a checkpoint, and reports a failed fetch once its retry delay has elapsed. */
+    /**
+     * Does the periodic work. If a requested checkpoint has not been written yet, this method asks for it again. If
+     * fetching a snapshot has failed, this method reports the failure once the retry delay has elapsed.
+     */
     void tick(long nowNanos) {
         Request oldest = requests.peek();
         if (oldest != null && oldest.index <= applier.index()) {
@@ -74,7 +77,8 @@ final class ReplicaCheckpoints {
             @Override
             public void saved(Snapshot snapshot) {
                 if (isRequested(snapshot)) {
-                    // jgroups-raft's snapshot operation empties the log, which makes the older checkpoints useless.
+                    // This checkpoint was requested by jgroups-raft's snapshot operation, which then empties the log.
+                    // Older checkpoints are useless without the log entries that follow them, so delete them.
                     checkpoints.keepOnlyNewest(background, answeringRequests(callback));
                 } else {
                     callback.saved(snapshot);
@@ -112,8 +116,9 @@ final class ReplicaCheckpoints {
     }
 
     /**
-     * Returns the index up to which the log may be compacted, or 0. The log normally reaches back to the oldest of at
-     * least two checkpoints, so that the replica can recover if the newest checkpoint is damaged.
+     * Returns the index up to which the log may be compacted, or 0 if it may not be compacted. Normally, at least two
+     * checkpoints are kept, together with all log entries since the oldest of them. If the newest checkpoint is
+     * damaged, the replica can then recover from an older checkpoint.
      *
      * @param newestSuffices whether the log may be compacted up to the newest checkpoint although that checkpoint has
      *     not been verified
@@ -138,7 +143,10 @@ final class ReplicaCheckpoints {
         checkpoints.fetch(new FetchSnapshot(source, minIndex));
     }
 
-    /** Replaces the state with a fetched snapshot, if there is one and the received entries have been applied. */
+    /**
+     * Replaces the state with a fetched snapshot. Does nothing if no snapshot has been fetched, or if some received
+     * entries have not been applied yet.
+     */
     void installIfFetched() {
         Incoming incoming = applier.hasWork() ? null : checkpoints.takeIncoming();
         if (incoming == null) {

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.transport.Rpc;
 import java.nio.file.Path;
 
 /**
- * The parts of a node that its replica uses. The node owns and closes them.
+ * The components of a node that the node's replica uses. The node owns these components and closes them.
  *
  * @param checkpoints the directory of the replica's checkpoints
  * @param log the files under jgroups-raft's log, whose size determines when checkpoints are written

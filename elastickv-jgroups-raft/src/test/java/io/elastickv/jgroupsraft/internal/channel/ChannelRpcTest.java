@@ -178,7 +178,10 @@ class ChannelRpcTest {
         assertThat(b.top.view.getMembers()).isEqualTo(c.top.view.getMembers()).contains(a.top.getAddress());
     }
 
-    /** Runs last, because the nodes suspect each other afterwards, and the view may change a moment later. */
+    /**
+     * This test runs last, because it disturbs the shared cluster. Afterwards, the nodes suspect each other of having
+     * failed, and the JGroups view may change a moment later.
+     */
     @Test
     @Order(Integer.MAX_VALUE)
     void callsSurviveTheLossOfAllConnections() {

@@ -120,7 +120,8 @@ class DefaultStackTest {
         awaitTogether(a, b, c);
 
         firstIsCutOff.set(true);
-        // These requests fill the window, and their replies must not be mistaken for later ones.
+        // Node a is cut off, so these requests use up its limit on unacknowledged bytes. After the partition ends,
+        // their replies must not be mistaken for replies to later requests.
         CompletableFuture<Object> small = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[] {9});
         CompletableFuture<Object> large = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[8 << 20]);
         awaitTogether(b, c);
@@ -158,7 +159,8 @@ class DefaultStackTest {
 
         discovered.add(new PeerAddress("localhost", ports.get(1)));
         awaitTogether(a, b);
-        // The coordinator is a or b, so for one of these two nodes, the only seed is not the coordinator.
+        // Node c has only a as its seed, and node d has only b. One of a and b is the JGroups coordinator, so either c
+        // or d must join through a seed that is not the coordinator.
         Endpoint c = start(new Endpoint("c", network(ports.get(2), List.of(ports.get(0)))));
         Endpoint d = start(new Endpoint("d", network(FreePorts.choose(), List.of(ports.get(1)))));
         awaitTogether(a, b, c, d);
@@ -170,7 +172,8 @@ class DefaultStackTest {
         Endpoint a = start("a", 0);
         Endpoint first = start("b", 1);
         awaitTogether(a, first);
-        // A merge of two views could put the second node before the first.
+        // Make the second node join the existing JGroups view. If it created its own view, the later merge could put
+        // the second node before the first node.
         Endpoint second = start(new Endpoint("b", network(ports.get(2), ports)).joiningPatiently());
 
         eventually()

@@ -123,7 +123,10 @@ final class Endpoint implements AutoCloseable {
         return bytes;
     }
 
-    /** Makes this endpoint wait for a stalled coordinator, instead of creating a view that must be merged later. */
+    /**
+     * Makes this endpoint keep waiting if the JGroups coordinator is slow to answer its join request. By default, the
+     * endpoint would create a view of its own, which would have to be merged later.
+     */
     Endpoint joiningPatiently() {
         top.joinsPatiently = true;
         return this;

@@ -51,7 +51,8 @@ class IdleTrafficTest {
 
         Endpoint.eventually().until(() -> searches() - searchesBefore >= 3 * NODES);
 
-        // Four members get a request and send a response, and both sides then tell each other their views.
+        // In each search, four members get a request and send a response. The searching node and each of these members
+        // then tell each other their JGroups views.
         double perSearch = (double) (messages() - messagesBefore) / (searches() - searchesBefore);
         assertThat(perSearch).isBetween(1.0, 24.0);
     }

@@ -27,7 +27,10 @@ class LibraryVersionsTest {
     private static final String RAFT_METADATA = "META-INF/maven/org.jgroups/jgroups-raft/pom.properties";
     private static final String JGROUPS_METADATA = "JGROUPS_VERSION.properties";
 
-    /** Returns a loader with the real resources, except that some have another text. */
+    /**
+     * Returns a class loader that serves the real resources, except for the resources in {@code replaced}, which get
+     * the given text.
+     */
     private static ClassLoader with(Map<String, String> replaced) {
         return new ClassLoader(REAL) {
             @Override

@@ -124,7 +124,8 @@ class RaftToolsIT {
     private static String probe(int port, String request) throws Exception {
         CompletableFuture<String> answer = new CompletableFuture<>();
         Probe probe = new Probe().setDefaultResponseHandler(bytes -> answer.complete(new String(bytes.bytes(), UTF_8)));
-        // The tool always waits for its whole timeout, unless it is interrupted.
+        // Run the probe tool as a task that can be interrupted. Unless it is interrupted, the tool waits for its whole
+        // timeout even after it has received the answer.
         FutureTask<Void> run = new FutureTask<>(() -> {
             probe.start(
                     List.of(LOOPBACK), LOOPBACK, port, 0, PATIENCE.toMillis(), request, null, false, null, false, true);

@@ -6,12 +6,18 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jgroups.JChannel;
 
-/** Stacks of stock JGroups protocols, as an application would configure them. They use only the loopback interface. */
+/**
+ * JGroups stacks made of unmodified JGroups protocols, as an application would configure them. All stacks use only the
+ * loopback interface.
+ */
 final class Stacks {
 
     private Stacks() {}
 
-    /** Returns a TCP configuration that has {@code top} above its flow control. */
+    /**
+     * Returns the XML of a JGroups TCP stack. The protocols in {@code top} are placed above the stack's flow control
+     * protocols.
+     */
     static String xml(int port, List<Integer> ports, String top) {
         String hosts = ports.stream().map(each -> "127.0.0.1[" + each + "]").collect(Collectors.joining(","));
         return """

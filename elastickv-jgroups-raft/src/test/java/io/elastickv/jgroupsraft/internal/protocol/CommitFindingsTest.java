@@ -172,7 +172,8 @@ final class CommitFindingsTest extends Scenario {
         deliver(a, b);
         long firstIndex = a.log().lastAppended();
 
-        // B and C now store the first change, but are no majority of the old or the new members.
+        // B and C now store the first member change. These two nodes are not a majority of the old members, and not a
+        // majority of the new members either.
         elect(b, c, d);
         assertThat(b.log().get(firstIndex).internal()).isTrue();
         roundTrip(b, c);
@@ -191,8 +192,9 @@ final class CommitFindingsTest extends Scenario {
     }
 
     /**
-     * All nodes store "common", but no node knows that the entry is committed. B has further entries that reached no
-     * other node. A is the new leader, and its next write gets the index of B's last entry.
+     * Sets up a cluster in which B has uncommitted entries at the end of its log. All nodes store the entry "common",
+     * but no node knows that this entry is committed. B also has later entries that reached no other node. A is the new
+     * leader, and A's next write gets the same index as B's last entry.
      */
     private void startWithAnUncommittedTailOnB(Variant variant) throws Exception {
         start(variant, 3);

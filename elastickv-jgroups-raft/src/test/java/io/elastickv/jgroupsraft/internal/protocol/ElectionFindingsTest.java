@@ -24,7 +24,8 @@ final class ElectionFindingsTest extends Scenario {
         assertThat(late).anyMatch(envelope -> envelope.has(VoteResponse.class));
         assertThat(a.raft.isLeader()).isFalse();
 
-        // A's next round reaches no other node, but B's vote from the earlier term arrives.
+        // A's next request for votes reaches no other node. However, the vote that B sent in the earlier term now
+        // arrives at A.
         a.campaign(() -> {
             countOwnVote(a);
             deliver(late);

@@ -13,11 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs a scenario from docs/jgroups-raft-findings.md on both {@linkplain Variant variants}. The scenario states the
- * correct behavior in a call of {@link Rule#require}. The safe variant must pass the whole scenario. The stock variant
- * must violate that rule, and any other failure is an error in the test.
+ * Runs a scenario from docs/jgroups-raft-findings.md on two {@linkplain Variant variants} of the protocol: unmodified
+ * jgroups-raft and Elastickv's corrected version. The scenario states the correct behavior in a call of
+ * {@link Rule#require}. The corrected version must pass the whole scenario. Unmodified jgroups-raft must fail at
+ * exactly that call, and any other failure is an error in the test.
  *
- * <p>With {@code -Dfindings.showStockFailures=true}, the violations of the stock variant are reported as test failures.
+ * <p>Unmodified jgroups-raft is expected to violate the rules, so its violations normally do not fail a test. To see
+ * them as test failures, run with {@code -Dfindings.showStockFailures=true}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -26,7 +28,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(Finding.Rule.class)
 @interface Finding {
 
-    /** Checks the rule that a finding is about, and expects the stock variant to violate the rule. */
+    /**
+     * Checks the rule whose violation the scenario demonstrates. Unmodified jgroups-raft is expected to fail this
+     * check.
+     */
     final class Rule implements InvocationInterceptor {
 
         private static final class Violation extends AssertionError {

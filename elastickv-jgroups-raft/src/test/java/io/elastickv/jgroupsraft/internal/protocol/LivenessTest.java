@@ -95,7 +95,8 @@ class LivenessTest {
 
     @Test
     void votesThatTakeLongerThanTheVoteTimeoutElectALeader() {
-        // This ratio of the timeouts arises from the default vote timeout and an election timeout of ten seconds.
+        // Shorten the vote timeout relative to the election timeout. The same ratio occurs in practice with the default
+        // vote timeout and an election timeout of ten seconds.
         group.nodes.forEach(node -> node.election.voteTimeout(60));
         group.filter = (from, to, body) -> to == b;
         group.write("x");
@@ -119,7 +120,8 @@ class LivenessTest {
         group.filter = (from, to, body) -> false;
         group.runUntil(() -> !installing.installations.isEmpty());
 
-        // The next leader still has the entries, so the node's log catches up while the transfer continues.
+        // The next leader still has the entries that the node lacks. The node therefore catches up from the log while
+        // its snapshot transfer is still running.
         group.finish(a.raft.transferLeadership("b")).join();
         group.runUntil(() -> installing.raft.lastAppended() == b.raft.lastAppended());
         installing.election.startVotingThread();

@@ -13,13 +13,14 @@ import org.jgroups.protocols.raft.Log;
 import org.jgroups.protocols.raft.LogEntry;
 
 /**
- * Defects that the simulation must find. Each defect switches off one safety rule from outside the protocol, mostly by
- * changing a message into the message that a faulty node would have sent.
+ * Bugs that are injected on purpose, to check that the simulation finds them. Each bug disables one of Raft's safety
+ * rules without changing the protocol's code. Most bugs do so by replacing a message with the message that a faulty
+ * node would have sent.
  */
 enum PlantedBug {
     NONE(0),
 
-    /** A follower acknowledges its whole log, including entries that it has not compared. */
+    /** A follower acknowledges its whole log, including entries that it has not compared with the leader's log. */
     ACKNOWLEDGE_THE_WHOLE_LOG(13) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
@@ -30,7 +31,10 @@ enum PlantedBug {
         }
     },
 
-    /** A follower does not compare the term of the entry before the entries of a request. */
+    /**
+     * A follower skips Raft's consistency check: it does not compare the term of the entry that precedes the new
+     * entries.
+     */
     SKIP_THE_CONSISTENCY_CHECK(0) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
@@ -45,7 +49,10 @@ enum PlantedBug {
         }
     },
 
-    /** A leader treats entries of earlier terms like its own, for commits and for reads. */
+    /**
+     * A leader treats entries of earlier terms as if they belonged to its own term, both when it commits entries and
+     * when it confirms reads.
+     */
     TRUST_EARLIER_TERMS(104) {
         @Override
         void beforeStep(SafeNode node) {
@@ -83,7 +90,7 @@ enum PlantedBug {
         }
     },
 
-    /** A coordinator does not compare the logs of the voters with its own log. */
+    /** The node that coordinates an election does not check whether a voter's log is newer than its own log. */
     IGNORE_THE_VOTERS_LOGS(1) {
         @Override
         Received distort(Received message, SafeNode from, SafeNode to) {
@@ -129,14 +136,20 @@ enum PlantedBug {
         }
     };
 
-    /** The seed at which the search starts. The seed has found the bug before, so the search is usually short. */
+    /**
+     * The random seed at which the search for this bug starts. This seed has exposed the bug before, so the search is
+     * usually short.
+     */
     final long promisingSeed;
 
     PlantedBug(long promisingSeed) {
         this.promisingSeed = promisingSeed;
     }
 
-    /** Returns whether a violation shows the harm that this bug is known for, and not just a side effect. */
+    /**
+     * Returns whether a violation of the given rule is the harm that this bug is expected to cause. The result is false
+     * for a violation that is only a side effect.
+     */
     boolean isShownBy(Rule rule) {
         return switch (this) {
             case OFFER_NO_SNAPSHOT -> rule == Rule.PROGRESS;

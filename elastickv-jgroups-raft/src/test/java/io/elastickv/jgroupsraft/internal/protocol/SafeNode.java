@@ -73,7 +73,10 @@ class SafeNode extends SteppedNode implements RecordedState.Surroundings {
         step();
     }
 
-    /** Puts this node last in the view, because the first node would start elections without waiting for its clock. */
+    /**
+     * Installs a JGroups view in which this node comes last. The first node of a view starts elections immediately,
+     * whereas the test wants elections to start only when it advances the node's clock.
+     */
     @Override
     void see(List<Address> view) {
         List<Address> ordered = new ArrayList<>(view);

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The base of the tests of findings: up to five nodes, and a network that delivers messages only when asked to. */
+/**
+ * The base class of the tests that reproduce defects of jgroups-raft. It provides up to five nodes, and a network that
+ * delivers a message only when the test asks for it.
+ */
 @Timeout(60)
 abstract class Scenario {
 
@@ -86,7 +89,7 @@ abstract class Scenario {
         }
     }
 
-    /** Stops the node if it runs, and starts it with a new address. */
+    /** Restarts the node with a new address. If the node is running, it is stopped first. */
     void restart(SteppedNode node) throws Exception {
         node.stop();
         node.start();
@@ -105,7 +108,10 @@ abstract class Scenario {
         settle(running());
     }
 
-    /** Drops all messages, and elects a leader with the given votes. The leader's first requests stay in flight. */
+    /**
+     * Drops all messages in flight, and then makes {@code candidate} the leader with the votes of {@code voters}. The
+     * new leader's first requests are left undelivered.
+     */
     void elect(SteppedNode candidate, SteppedNode... voters) {
         dropAll();
         List<SteppedNode> present = new ArrayList<>(List.of(voters));
@@ -143,7 +149,10 @@ abstract class Scenario {
         }
     }
 
-    /** Delivers the leader's messages to a follower and the responses to the leader, but nothing that follows. */
+    /**
+     * Delivers the leader's pending messages to a follower, and then the follower's responses to the leader. Any
+     * messages that the leader sends in reaction are left undelivered.
+     */
     void roundTrip(SteppedNode leader, SteppedNode follower) {
         deliver(leader, follower);
         deliver(follower, leader);
@@ -164,8 +173,9 @@ abstract class Scenario {
     }
 
     /**
-     * Replaces the leader's messages to a follower with one request that carries a range of the leader's log. Raft
-     * allows a leader to send any range at any time, but each variant would choose the range differently.
+     * Replaces the leader's pending messages to a follower with one request that carries the given range of the
+     * leader's log. Raft allows a leader to send any range at any time. The test fixes the range because the original
+     * and the corrected protocol would choose different ranges.
      */
     void sendRange(SteppedNode leader, SteppedNode follower, long first, long last) {
         leader.resend();

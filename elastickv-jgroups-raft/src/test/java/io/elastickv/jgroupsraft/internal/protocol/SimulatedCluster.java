@@ -39,7 +39,10 @@ final class SimulatedCluster {
             super(name, founders, SimulatedCluster.this::send, source -> node(source).disk.checkpoint, random);
         }
 
-        /** Steps a little later, so that one step often handles several messages and calls. */
+        /**
+         * Schedules the node's next protocol step after a short delay. The delay lets messages and calls accumulate, so
+         * that one step often handles several of them.
+         */
         @Override
         void step() {
             if (!stepIsScheduled) {
@@ -244,7 +247,10 @@ final class SimulatedCluster {
         } while (chance(duplicationRate));
     }
 
-    /** Has the same effect as if the leader had split the entries into two messages, of which the second was lost. */
+    /**
+     * Removes the last entries from a message. The effect is the same as if the leader had sent the entries in two
+     * messages and the second message had been lost.
+     */
     private Received shorten(Received message) {
         if (message.body() instanceof Append append && append.entries().size() > 1) {
             List<LogEntry> kept = append.entries()

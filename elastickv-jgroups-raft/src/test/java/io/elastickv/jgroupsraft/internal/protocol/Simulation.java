@@ -38,7 +38,7 @@ final class Simulation {
 
     Simulation(long seed, PlantedBug bug) {
         this.bug = bug;
-        // The first numbers of generators with consecutive seeds are similar, so the seed is scrambled first.
+        // Scramble the seed first. Random generators with consecutive seeds would otherwise start with similar numbers.
         random = new Random(seed * 0x9E3779B97F4A7C15L);
         cluster = new SimulatedCluster(random, 3 + random.nextInt(3), bug);
         checker = cluster.checker;
@@ -122,7 +122,10 @@ final class Simulation {
         checker.throwIfViolated();
     }
 
-    /** Returns whether all requests have ended, all seats are taken, and all nodes read a new write. */
+    /**
+     * Returns whether the cluster has recovered. All requests must have ended, every member must be able to vote, and
+     * all nodes must be able to read a new write.
+     */
     private boolean hasRecovered() {
         requests.removeIf(request -> request.result().isDone());
         List<Node> leaders = leaders();

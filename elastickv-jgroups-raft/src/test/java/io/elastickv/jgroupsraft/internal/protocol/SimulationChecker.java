@@ -121,7 +121,8 @@ final class SimulationChecker {
     }
 
     /**
-     * Checks an outcome. Once a command is in {@link #commands}, every later read and the final states must have it.
+     * Checks the outcome of a write. Once a command is in {@link #commands}, it must appear in every later read and in
+     * the final state of every node.
      */
     void onWriteOutcome(String command, Throwable error) {
         if (error == null) {

@@ -86,7 +86,9 @@ final class SteppedGroup {
         }
     }
 
-    /** One process. Its state is the list of the commands that it has applied. */
+    /**
+     * One simulated node process. The node's replicated state is the list of the commands that the node has applied.
+     */
     final class Node implements ReplicatedState {
         final String name;
         final Directory directory;

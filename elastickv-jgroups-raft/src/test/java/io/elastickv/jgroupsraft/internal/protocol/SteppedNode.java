@@ -23,8 +23,9 @@ import org.jgroups.stack.Protocol;
 import org.jgroups.util.ExtendedUUID;
 
 /**
- * A node without a channel or threads, whose state is the list of applied commands. The node does nothing unless the
- * test calls it, and the test decides what happens to each message that the node sends.
+ * A test node without a JGroups channel and without threads. The node does nothing until the test calls it, and the
+ * test decides what happens to each message that the node sends. The node's replicated state is the list of applied
+ * commands.
  */
 abstract class SteppedNode {
     final String name;

@@ -12,8 +12,8 @@ import org.jgroups.protocols.raft.FileBasedLog;
 import org.jgroups.protocols.raft.Log;
 
 /**
- * A directory with jgroups-raft's FileBasedLog. That log has no seam for faults, so this class replaces the log's file
- * channel by reflection. {@link #fill} and {@link #failReads} need Linux.
+ * A test directory that holds jgroups-raft's own FileBasedLog. That log offers no way to inject faults, so this class
+ * replaces the log's file channel by reflection. {@link #fill} and {@link #failReads} need Linux.
  */
 final class StockDisk implements TestDisk {
     /** The size of the header that FileBasedLog writes before each command. */
@@ -57,7 +57,10 @@ final class StockDisk implements TestDisk {
         replaceChannel(working).close();
     }
 
-    /** Discards all entries if the last write of entries was not synced, so the log's fsync setting must not change. */
+    /**
+     * Simulates a power cut. If the last write of entries was not synced, all entries are discarded. This simple model
+     * is valid only if either all writes are synced or none is, so a test must not change the log's fsync setting.
+     */
     @Override
     public void cutPower() throws Exception {
         boolean losesEntries = hasUnsyncedWrites("logEntryStorage");
@@ -71,7 +74,10 @@ final class StockDisk implements TestDisk {
         }
     }
 
-    /** Has one step: the temporary file is complete, but has not been renamed. */
+    /**
+     * Simulates a crash during a truncation of the log. This log has only one possible crash point: the temporary file
+     * is complete, but has not been renamed yet.
+     */
     @Override
     public boolean crashWhileTruncating(long index, int step) throws Exception {
         byte[] before = Files.readAllBytes(entries);

@@ -26,7 +26,8 @@ final class StockNode extends SteppedNode {
     private static final String READ = "get";
 
     static {
-        // Run the commit table as in production. Otherwise, one of its assertions would end a scenario early.
+        // Disable Java assertions in jgroups-raft's CommitTable, as they are in production. Otherwise, one of these
+        // assertions would end a scenario early.
         RAFT.class.getClassLoader().setClassAssertionStatus("org.jgroups.raft.util.CommitTable", false);
     }
 
@@ -36,7 +37,10 @@ final class StockNode extends SteppedNode {
             id = RAFT_ID; // JGroups assigns protocol IDs by class name, so a subclass has none.
         }
 
-        /** Takes the same path as RAFT's thread. The synchronous mode otherwise has its own code for requests. */
+        /**
+         * Handles a request with the code that RAFT's own thread runs in production. Without this override,
+         * jgroups-raft's synchronous test mode would use separate code for requests.
+         */
         @Override
         protected void handleDownRequest(
                 CompletableFuture<byte[]> result,
@@ -141,7 +145,8 @@ final class StockNode extends SteppedNode {
     @Override
     void createProtocols(Log openLog) {
         applied.clear();
-        // RAFT's thread resends only after this interval, so in effect the test triggers every resend.
+        // Set a resend interval so long that RAFT's thread effectively never resends by itself. The test triggers every
+        // resend.
         raft = new Raft()
                 .log(openLog)
                 .resendInterval(3_600_000)
@@ -151,7 +156,8 @@ final class StockNode extends SteppedNode {
     }
 
     /**
-     * Puts this node first in the view, so that the node wins the elections that it coordinates if the logs are equal.
+     * Installs a JGroups view in which this node comes first. If all logs are equal, this node then wins the elections
+     * that it coordinates.
      */
     @Override
     void see(List<Address> view) {

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the path of a command from its proposal to its result, with the test in the role of the protocol. */
+/** Tests the path of a command from its proposal to its result. The test itself plays the role of the Raft protocol. */
 class ProposalsTest {
 
     private static final int LIMIT_BYTES = 1 << 20;

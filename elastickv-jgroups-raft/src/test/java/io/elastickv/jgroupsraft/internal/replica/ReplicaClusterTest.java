@@ -59,7 +59,10 @@ class ReplicaClusterTest {
         return Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10));
     }
 
-    /** Waits until the nodes have written so many checkpoints that their logs no longer reach back to this call. */
+    /**
+     * Waits until the nodes have removed from their logs all entries that existed when this method was called. The
+     * removal happens after the nodes have written enough checkpoints.
+     */
     private static void awaitCompaction(List<ElastickvNode> nodes) {
         List<Long> before =
                 nodes.stream().map(node -> node.metrics().checkpointsWritten()).toList();

@@ -75,7 +75,7 @@ class ReplicaProtocolTest {
         long commands = replica.appliedCommands();
         long entries = replica.appliedEntries();
 
-        // The loop is held, so that it finds all puts in its next iteration.
+        // Block the event loop while the puts are submitted, so that the loop handles all puts in a single iteration.
         CompletableFuture<Void> release = new CompletableFuture<>();
         replica.loop().execute(release::join);
         List<CompletableFuture<Long>> puts = IntStream.range(0, 500)
@@ -156,7 +156,8 @@ class ReplicaProtocolTest {
         Bytes key = Bytes.utf8("after-failure");
         JGroupsShard shard = shard(follower);
         SafeRaft raft = raft(follower);
-        // The state machine refuses the next command, because its index is lower than this one.
+        // Make the state machine fail by advancing its index to the maximum. The next command then has a lower index,
+        // and the state machine refuses the command.
         shard.loop().execute(() -> shard.stateMachine().skip(Long.MAX_VALUE));
 
         long version = cluster.store(leader).put(key, VALUE);

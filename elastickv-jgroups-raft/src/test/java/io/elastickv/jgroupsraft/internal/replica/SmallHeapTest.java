@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs two nodes in one small heap, each with four times as much data as that heap holds. */
+/** Runs two nodes in one JVM with a small heap. Each node stores four times as much data as fits in that heap. */
 @Tag("extended")
 public class SmallHeapTest {
 

@@ -3,8 +3,9 @@ package io.elastickv.redis.internal.acl;
 /** The kind of access to a key's value that a command requires or that a key pattern grants. */
 public enum Access {
     /**
-     * Neither read nor write access, as for {@code EXISTS} and {@code STRLEN}. The user needs only a key pattern that
-     * matches the key, whichever access that pattern grants.
+     * The command neither reads nor writes the key's value. Examples are {@code EXISTS} and {@code STRLEN}. To run such
+     * a command, the user needs any key pattern that matches the key. It does not matter whether the pattern grants
+     * read or write access.
      */
     NONE,
     /** The value is revealed to the client. */

@@ -4,8 +4,8 @@ import java.util.List;
 
 /**
  * A reference to the current rules of a user. All connections of the user share one account, so reloaded rules apply to
- * all of them immediately. This includes a connection that authenticates while the ACL file is being loaded.
- * Thread-safe.
+ * all these connections immediately. The new rules also reach a connection that authenticates while the ACL file is
+ * being reloaded. Thread-safe.
  */
 public final class Account {
 
@@ -21,9 +21,12 @@ public final class Account {
     }
 
     /**
-     * Replaces the user's rules and returns true, unless the new rules disable the user or give a password to a user
-     * that had none. In those two cases, the user's existing connections must lose their access. This method then
-     * changes nothing and returns false, and the caller revokes this account and creates a new one.
+     * Replaces the user's rules, provided that the user's open connections may keep their access. Returns true if the
+     * rules were replaced.
+     *
+     * <p>A user's open connections must lose their access in two cases: the new rules disable the user, or they add a
+     * password to a user that had none. In these cases, this method changes nothing and returns false. The caller must
+     * then revoke this account and create a new account.
      */
     boolean update(User next) {
         boolean stays = next.on() && (next.noPassword() || !user.noPassword());

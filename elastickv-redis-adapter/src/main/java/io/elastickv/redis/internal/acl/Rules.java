@@ -16,9 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses the rules of a user from left to right, as Redis's {@code ACL SETUSER} does. Error messages give the position
- * of an invalid rule but never its text, because the text could be a password. For example, the leading {@code >} of a
- * password rule may be missing, or a space may have split a password into two words.
+ * Parses the rules of a user from left to right, as Redis's {@code ACL SETUSER} does.
+ *
+ * <p>An error message gives the position of the invalid rule but never its text, because the text could be a password.
+ * For example, a password looks like an invalid rule if its leading {@code >} is missing, or if a space has split it
+ * into two words.
  */
 public final class Rules {
 
@@ -72,8 +74,8 @@ public final class Rules {
     }
 
     /**
-     * Rejects a name that looks like a password rule. If the name were omitted by mistake, the password would become
-     * the name, and names are displayed and logged.
+     * Rejects a user name that looks like a password rule. If somebody forgot to write the name, the password rule that
+     * follows would be taken as the name. The password would then leak, because names are displayed and logged.
      */
     private static String checkName(String name) {
         require(NAME.matcher(name).matches(), "a user's name must be one word that does not begin with > or #");

@@ -12,9 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The users of one adapter. A user named {@code default} always exists. If no password, user or ACL file is configured,
- * the default user needs no password and may do everything. Otherwise, unlike in Redis, the default user is off unless
- * it is explicitly defined. Thread-safe.
+ * The users of one adapter. Thread-safe.
+ *
+ * <p>A user named {@code default} always exists. If the adapter has no password, no users and no ACL file, the default
+ * user needs no password and may do everything. If any of these three is configured, the default user is disabled until
+ * the configuration explicitly defines it. Redis, in contrast, would leave the default user enabled.
  */
 public final class Users {
 
@@ -36,8 +38,8 @@ public final class Users {
     /**
      * Creates the users and reads the ACL file, if one is given.
      *
-     * @param password the password of an unrestricted default user, or null; if it is set, {@code defined} must not
-     *     contain a default user
+     * @param password the password for the user {@code default}, who then has all permissions, or null. If a password
+     *     is given, {@code defined} must not also contain a user named {@code default}.
      * @throws IllegalArgumentException if the file is invalid or no user is enabled
      * @throws UncheckedIOException if the file cannot be read
      */

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The commands and categories that an ACL rule may name. The list covers all Redis commands, including commands that
- * the adapter does not implement, so that rules written for Redis load unchanged. Other names are rejected, so that a
- * misspelled rule such as {@code -flushal} does not silently fail to deny a command.
+ * The names of the commands and categories that an ACL rule may use. The list covers all Redis commands, including
+ * those that the adapter does not implement, so that rules written for Redis load unchanged. Any other name is
+ * rejected. Otherwise, a typo such as {@code -flushal} would go unnoticed and leave {@code FLUSHALL} allowed.
  */
 public final class Vocabulary {
 

@@ -173,9 +173,9 @@ final class AclCommands {
     }
 
     /**
-     * Reloads the ACL file and disconnects the clients whose accounts were revoked. The client that sent {@code ACL
-     * LOAD} stays connected so that it receives the reply. If its own account was revoked, the account permits no
-     * further commands.
+     * Reloads the ACL file and disconnects the clients whose accounts the reload has revoked. One client is exempt: the
+     * sender of {@code ACL LOAD} stays connected, so that it receives the reply. If the sender's account was revoked,
+     * the sender cannot run any further commands with that account.
      */
     private Reply loadFor(ClientState sender) {
         try {
@@ -192,7 +192,10 @@ final class AclCommands {
         return Replies.OK;
     }
 
-    /** Returns whether a subcommand received its single optional argument, and throws if it received more than one. */
+    /**
+     * Returns whether the call includes the subcommand's optional argument. Throws an exception if the call has more
+     * than one such argument.
+     */
     private static boolean hasOption(Call call) {
         if (call.size() > 3) {
             throw new CommandException(

@@ -6,15 +6,19 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Function;
 
-/** Runs the commands that read keys and then write them, and for which the store has no single operation. */
+/**
+ * Runs Redis commands that must read keys and then write them atomically. This class is used when the store has no
+ * single operation that does the command's work.
+ */
 record AtomicCommands(InstantSource clock, TransactionLimiter limiter) {
 
     /**
-     * Runs a command as a transaction of its own, or as part of the {@code EXEC} that it belongs to, and completes the
-     * call with the command's reply.
+     * Runs a command atomically and completes the call with the command's reply. A command between {@code MULTI} and
+     * {@code EXEC} runs as part of that transaction. Any other command runs in a transaction of its own.
      *
      * @param reads the keys that the command reads
-     * @param command may run several times and on any thread, so it must not use {@code call}
+     * @param command the function that executes the command. The function must not use {@code call}, because the
+     *     function may run several times and on any thread.
      */
     void run(Call call, List<Bytes> reads, Function<Overlay, Reply> command) {
         if (call.store() instanceof OverlayStore inExec) {

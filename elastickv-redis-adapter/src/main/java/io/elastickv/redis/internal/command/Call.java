@@ -29,7 +29,10 @@ public abstract class Call {
         this.arguments = arguments;
     }
 
-    /** Releases the arguments of a completed call, because its reply may wait a long time to be written. */
+    /**
+     * Drops the references to the arguments of a completed call, to free their memory. The call itself may stay in
+     * memory for a long time while its reply waits to be written.
+     */
     protected final void forget() {
         arguments = NOTHING;
     }
@@ -39,8 +42,8 @@ public abstract class Call {
 
     /**
      * Returns the store that the command operates on, configured with the adapter's operation timeout. Inside a
-     * transaction, the result is the transaction's view of the store. Handlers must therefore always obtain the store
-     * from this method.
+     * transaction, the result is not the plain store but the transaction's view of the store. Handlers must therefore
+     * always call this method instead of keeping a reference to the store.
      */
     public abstract AsyncKeyValueStore store();
 

@@ -16,12 +16,13 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The library name that the Lettuce client reports. Unlike other clients, Lettuce fails if it is configured to read
-     * from replicas and a master has no replica. To give the masters replicas, the {@code CLUSTER NODES} reply for
-     * Lettuce lists nodes a second time, as replicas with different IDs.
+     * The library name by which the adapter recognizes the Redis client Lettuce, which needs a special
+     * {@code CLUSTER NODES} reply. If Lettuce is configured to read from replicas, it fails when a master has no
+     * replica. The reply for Lettuce therefore lists nodes twice: the second entry has a different ID and presents the
+     * node as a replica.
      *
-     * <p>Lettuce identifies nodes by ID, so it takes these entries for additional nodes. Other clients identify nodes
-     * by address and must not receive the duplicate entries.
+     * <p>Send the duplicate node entries only to the Lettuce client. Lettuce identifies nodes by ID, so it treats the
+     * duplicates as additional nodes. Other clients identify nodes by address and must not see an address twice.
      */
     private static final String LETTUCE = "lettuce";
 

@@ -23,7 +23,10 @@ public final class CommandSpec {
 
     /** Determines when a command may start, relative to the other commands of its connection. */
     public enum Order {
-        /** The command runs as soon as it is read, because it affects only the connection. */
+        /**
+         * The command runs as soon as the adapter has read it, without waiting for earlier commands. This is for
+         * commands that affect only the connection.
+         */
         IMMEDIATE,
         /** The command starts after all earlier commands that share a key with it have completed. */
         BY_KEY,
@@ -52,8 +55,8 @@ public final class CommandSpec {
     record Keys(int first, int last, int step, String flags, String notes) {
 
         /**
-         * Returns the key flags for the given arguments. The flags vary for {@code SET}, which reads its key only with
-         * the {@code GET} option.
+         * Returns the Redis key flags, which say how the command uses its keys, for the given arguments. The arguments
+         * matter for {@code SET}, which reads its key only if the {@code GET} option is present.
          */
         String flagsFor(byte[][] arguments) {
             if (!flags.contains("variable_flags")) {
@@ -179,8 +182,8 @@ public final class CommandSpec {
     }
 
     /**
-     * Returns whether {@code CLIENT PAUSE ALL} delays this command. {@code CLIENT UNPAUSE} is exempt, because it could
-     * otherwise never end the pause.
+     * Returns whether {@code CLIENT PAUSE ALL} delays this command. {@code CLIENT UNPAUSE} is never delayed, because a
+     * delayed {@code CLIENT UNPAUSE} could not end the pause.
      */
     public boolean pauses() {
         return !fullName().equals("client|unpause");
@@ -209,8 +212,8 @@ public final class CommandSpec {
     /**
      * Returns the keys of a call.
      *
-     * @throws CommandException if a key is empty or too long, or if the command requires a single slot and the keys
-     *     belong to different slots
+     * @throws CommandException if a key is empty or too long. Also thrown if the command needs all its keys in one
+     *     slot, but the keys belong to different slots.
      */
     public Bytes[] keysOf(Call call) {
         int single = singleKeyIndex();
@@ -377,9 +380,9 @@ public final class CommandSpec {
     }
 
     /**
-     * Defines a command whose behavior depends on earlier commands of its connection. The function {@code value} is
-     * called as soon as the command arrives, and returns the command's handler. The handler runs later, after the
-     * earlier commands on the same keys have completed.
+     * Defines a command whose behavior depends on earlier commands of the same connection. Such a command is processed
+     * in two phases. As soon as the command arrives, the function {@code value} is called and returns a handler. That
+     * handler runs later, after the earlier commands on the same keys have completed.
      */
     CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;

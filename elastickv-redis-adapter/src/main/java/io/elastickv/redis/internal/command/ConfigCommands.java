@@ -15,9 +15,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * Implements {@code CONFIG}, which reports the adapter's settings as Redis parameters. Setting a parameter to its
- * current value always succeeds. Only the parameters in {@link Hints} accept a different value, and the change applies
- * only to this adapter.
+ * Implements {@code CONFIG}, which reports the adapter's settings as Redis parameters. {@code CONFIG SET} can change
+ * only the parameters in {@link Hints}, and a change applies only to this adapter. For any other parameter,
+ * {@code CONFIG SET} succeeds only if the new value equals the current value.
  */
 final class ConfigCommands {
 
@@ -117,8 +117,9 @@ final class ConfigCommands {
     }
 
     /**
-     * Returns the value of {@code requirepass}, which is the default user's password. Only the default user may see it.
-     * If other users could read it, they could authenticate as the default user, who is unrestricted.
+     * Returns the value that this client may see for {@code requirepass}, the password of the user {@code default}.
+     * Only the default user sees the password. Any other user could use it to log in as the default user, who has all
+     * permissions.
      */
     private String passwordFor(ClientState client) {
         byte[] password = server.password();
@@ -129,8 +130,8 @@ final class ConfigCommands {
     }
 
     /**
-     * Implements {@code CONFIG GET}. If an argument is a plain name and not a pattern, the reply keeps the client's
-     * spelling.
+     * Implements {@code CONFIG GET}. If the client asks for a parameter by its plain name instead of a pattern, the
+     * reply spells the name exactly as the client did.
      */
     private void get(Call call) {
         Map<String, String> present = parameters(call.client());

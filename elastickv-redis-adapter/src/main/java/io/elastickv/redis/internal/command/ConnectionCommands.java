@@ -114,7 +114,7 @@ final class ConnectionCommands {
     private void enter(ClientState client, String name, byte[] password) {
         Account account = server.users().authenticate(name, password);
         if (account == null) {
-            // Do not log an unknown user name, because it may be a password sent in the wrong position.
+            // Do not log an unknown user name. The client may have sent its password in place of the name.
             User user = server.users().named(name);
             server.authenticationFailed(
                     client,

@@ -147,8 +147,8 @@ final class ExpiryCommands {
                             overlay.expire(key, expiry, ExpiryCondition.IF_ANY, ExpiryCondition.IF_EARLIER)));
             return;
         }
-        // The option GT (only if the new expiry is later) already implies XX (only if the key has an expiry), because a
-        // key without an expiry counts as expiring infinitely late.
+        // With the option GT (set only a later expiry), the option XX (only if the key has an expiry) needs no check of
+        // its own. A key without an expiry counts as expiring infinitely late, so GT already rejects it.
         ExpiryCondition condition = nx
                 ? ExpiryCondition.IF_NONE
                 : gt

@@ -12,9 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@code CONFIG} parameters that tune value encodings and background work in Redis. These parameters have no effect
- * on the adapter or on the replies of other commands. They accept the same values as in Redis, and {@code CONFIG GET}
- * returns the value that was set. Thread-safe.
+ * The {@code CONFIG} parameters with which Redis tunes its value encodings and background work. The adapter only stores
+ * these parameters: {@code CONFIG SET} accepts the same values as in Redis, and {@code CONFIG GET} returns the stored
+ * value. The parameters have no other effect. Thread-safe.
  */
 final class Hints {
 

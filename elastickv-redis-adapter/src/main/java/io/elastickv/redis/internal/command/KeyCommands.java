@@ -14,8 +14,8 @@ final class KeyCommands {
     private static final int FAN_OUT = 64;
 
     /**
-     * The default number of databases in Redis. As in Redis's cluster mode, only database 0 can be used. Another index
-     * below this number gets a different error than an index that is out of range.
+     * The default number of databases in Redis. As in Redis's cluster mode, only database 0 can be used. This constant
+     * only selects the error reply: the indexes 1 to 15 get a different error than an index that is out of range.
      */
     private static final int DATABASES = 16;
 

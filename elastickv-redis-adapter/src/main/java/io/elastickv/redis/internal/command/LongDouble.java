@@ -76,8 +76,8 @@ final class LongDouble {
             int power = power(exponent);
             BigDecimal significand = new BigDecimal(
                     text.substring(0, text.toLowerCase(Locale.ROOT).indexOf('e')));
-            // With an exponent beyond this limit, the number is out of range whatever its nonzero digits are. Reject it
-            // before BigDecimal computes all of its digits.
+            // If the exponent is beyond this limit, any nonzero number is out of range. Reject the number now, so that
+            // BigDecimal does not have to compute all its digits.
             if (significand.signum() != 0 && Math.abs(power) > 2 * MAX_TEXT_BYTES) {
                 throw notAFloat();
             }

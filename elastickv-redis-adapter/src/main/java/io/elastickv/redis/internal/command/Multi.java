@@ -17,10 +17,11 @@ public final class Multi {
     private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
     /**
-     * The memory limit for the queued commands and watched keys of a transaction. A small command takes several times
-     * more space in memory than on the network, so only about 200,000 small commands fit. A second limit also applies:
-     * the transaction's writes are sent to the store as one atomic batch, and the maximum size of a batch is half of
-     * this constant.
+     * The memory limit for the queued commands and watched keys of a transaction. About 200,000 small commands fit,
+     * because a small command takes several times more space in memory than on the network.
+     *
+     * <p>A transaction's writes have a second, separate limit. They are sent to the store as one atomic batch, and a
+     * batch may be only half as large as this constant.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 
@@ -77,8 +78,8 @@ public final class Multi {
     }
 
     /**
-     * Records that a command was rejected on arrival. If a transaction is open, it is marked as failed, because it must
-     * not run with a command missing.
+     * Records that a command was rejected on arrival. If the connection has an open transaction, the transaction is
+     * marked as failed, because a transaction must not run without one of its commands.
      *
      * @return the error to send to the client
      */
@@ -104,8 +105,8 @@ public final class Multi {
     }
 
     /**
-     * Adds keys to the connection's watched keys, and returns the object that tracks them. The caller must then read
-     * the current state of the added keys and record it in that object.
+     * Adds keys to the connection's watched keys, and returns the connection's {@code Watches} object. The caller must
+     * then read the current state of the added keys and record that state in the returned object.
      */
     Watches watch(List<Bytes> keys) {
         if (size >= 0) {

@@ -54,8 +54,8 @@ final class NumberCommands {
     }
 
     /**
-     * Executes several increments as one increment by their sum. Each call receives the value that it would have seen
-     * if the calls had run one by one.
+     * Executes several increment commands as a single increment by the sum of their amounts. Each command still gets
+     * the reply that it would have got if the commands had run one after another.
      */
     private void addAll(List<? extends Call> calls, long delta) {
         int count = calls.size();

@@ -25,25 +25,35 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys as the commands of one run of a transaction see them. The overlay reads through a {@link Transaction} of the
- * store, and fetches a value only if a command needs more than the key's metadata. The overlay collects the writes, so
- * that a key on which a command has set an expiry time in the past is absent for the following commands, as in Redis.
- * Not thread-safe.
+ * The view of the keys that the commands of a Redis transaction have during one attempt. Not thread-safe.
  *
- * <p>All commands see the same current time. That is the store's time if one of the keys that the commands read has an
- * expiry, because the time can then be computed from the key's time to live. Otherwise it is the adapter's time. In
- * both cases, the store decides at the commit whether a written expiry time has already passed.
+ * <p>The overlay reads stored keys through a {@link Transaction} of the store. If a command needs only a key's
+ * metadata, the value is not fetched.
+ *
+ * <p>The overlay collects the commands' writes in memory, and later commands see those writes. For example, if a
+ * command sets a key's expiry to a time in the past, the key is absent for the following commands, as in Redis.
+ *
+ * <p>All commands of a transaction see the same current time. If the commands read a key that has an expiry, the
+ * overlay computes the store's time from that key's time to live, and uses this time. If they read no such key, the
+ * overlay uses the adapter's clock.
+ *
+ * <p>Whichever clock the commands have used, the store has the last word on expiry. At the commit, the store decides
+ * whether a written expiry time has already passed.
  */
 final class Overlay {
 
     /** The expiry time of a key that never expires. */
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** An upper bound on what the store counts for an entry of a result, in addition to the key and the value. */
+    /**
+     * An upper bound on the overhead per entry, beyond the key and the value, that the store adds when it computes the
+     * size of a read result.
+     */
     private static final long ENTRY_OVERHEAD_BYTES = 64;
 
     /**
-     * A key that exists, unless a command has set an expiry time that has already passed.
+     * The value and the expiry of a key. A key with an entry exists, with one exception: if a command has set an expiry
+     * time that has already passed, the key counts as absent.
      *
      * @param value the value, or null if only the metadata has been read
      * @param valueSet whether a command has written the value
@@ -78,7 +88,8 @@ final class Overlay {
     /**
      * Creates an overlay without writes.
      *
-     * @param source the transaction to read from, or null for a trial run in which all stored keys appear absent
+     * @param source the transaction from which stored keys are read. Null makes all stored keys appear absent, which is
+     *     used in a trial run to find out whether the commands read anything.
      * @param expectedReads the keys that the commands are expected to read
      * @param adapterMillis the time of the adapter's clock
      */
@@ -88,19 +99,25 @@ final class Overlay {
         this.adapterMillis = adapterMillis;
     }
 
-    /** Returns whether reads were expected, or a command has needed the stored state of a key. */
+    /**
+     * Returns whether the transaction depends on stored data. The result is true if keys to read were announced in
+     * advance, or if a command has read a stored key.
+     */
     boolean needsStoredKeys() {
         return !readKeys.isEmpty();
     }
 
-    /** Returns the keys of which a command has needed the stored value, and not only the metadata. */
+    /**
+     * Returns the keys whose stored values the commands have read. A key is not included if only its metadata was read.
+     */
     List<Bytes> keysOfReadValues() {
         return List.copyOf(fetchedKeys);
     }
 
     /**
-     * Fetches values together, as many as a transaction may read. The store fetches only a small amount of the declared
-     * keys' values in advance, and each further value would cost a round trip.
+     * Fetches the values of several keys in one request, up to the amount that a transaction may read. The store itself
+     * preloads only a few of a transaction's values. Without this method, each remaining value would cost a separate
+     * round trip.
      */
     void prefetchValues(List<Bytes> keys) {
         if (keys.size() < 2) {
@@ -121,12 +138,18 @@ final class Overlay {
         transaction.getAll(fitting);
     }
 
-    /** Returns the total size of the written values. A command that changes part of a value writes all of the value. */
+    /**
+     * Returns the total size of the written values. If a command changes only part of a value, the size of the whole
+     * value counts.
+     */
     long writtenBytes() {
         return writtenBytes;
     }
 
-    /** Throws the exception of a failed read, which must end the whole run instead of becoming one command's reply. */
+    /**
+     * Rethrows the exception if a read from the store has failed. A failed read must end the whole attempt at the
+     * transaction, instead of becoming the error reply of just one command.
+     */
     void checkReads() {
         if (readFailure != null) {
             throw readFailure;
@@ -244,7 +267,8 @@ final class Overlay {
         if (!entry.expirySet || !(entry.expiry instanceof Expiry.At)) {
             return false;
         }
-        // If the stored key has an expiry, reading it reveals the store's time.
+        // Mark the key as read. If the stored key has an expiry, its time to live lets the overlay compute the current
+        // time on the store's clock.
         readKeys.add(key);
         return time(entry.expiry) <= now();
     }

@@ -31,9 +31,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents an {@link Overlay} to command handlers as a store. Every returned future is already complete. Operations on
- * the whole store and comparisons of versions or values are not supported. A returned value has neither a version nor
- * an expiry time, because commands that need the expiry read the metadata.
+ * Lets command handlers use an {@link Overlay}, a transaction's view of the keys, as if it were a store. Every returned
+ * future is already complete.
+ *
+ * <p>This store has two limitations. First, it supports neither operations on the whole store nor operations that
+ * compare versions or values. Second, a returned value has no version and no expiry time. Commands that need the expiry
+ * read the key's metadata instead.
  */
 record OverlayStore(Overlay overlay) implements AsyncKeyValueStore {
 

@@ -27,8 +27,8 @@ final class ScanCommands {
     private static final int DEFAULT_COUNT = 10;
 
     /**
-     * The base limit on the number of store pages that one {@code SCAN} command reads. The limit grows by one page for
-     * every {@link #PAGE} keys that the {@code COUNT} option requests.
+     * The minimum number of pages of keys that one {@code SCAN} command may read from the store. The command may read
+     * one more page for every {@link #PAGE} keys that its {@code COUNT} option requests.
      */
     private static final int MIN_PAGES = 64;
 
@@ -132,9 +132,9 @@ final class ScanCommands {
     }
 
     /**
-     * Reads pages from the store until {@code count} keys have been examined, and collects the matching keys. A page
-     * never spans more than one shard. Redis clients expect a single {@code SCAN} to return all keys of a small
-     * database, which requires several pages if the keys are spread over many shards.
+     * Reads pages of keys from the store until {@code count} keys have been examined, and collects the matching keys.
+     * One page is not enough, because a page covers only one shard. Redis clients expect a single {@code SCAN} to
+     * return all keys of a small database, even if the keys are spread over many shards.
      */
     private CompletableFuture<ScanCursor> pages(
             AsyncKeyValueStore store,
@@ -166,8 +166,8 @@ final class ScanCommands {
     }
 
     /**
-     * Parses a cursor like {@code strtoul}: an empty string is zero, and a negative number wraps modulo 2^64. Returns
-     * an empty result for a cursor beyond the end of every scan.
+     * Parses a cursor in the same way as the C function {@code strtoul}: an empty string is zero, and a negative number
+     * wraps modulo 2^64. If the number is larger than any cursor of the store, the result is an empty {@code Optional}.
      */
     private static Optional<ScanCursor> cursor(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 public interface Server {
 
     /**
-     * Returns the name of the node attribute that publishes the address of a node's Redis adapter. TLS and plaintext
-     * adapters use different attributes, because a client that reaches its first node with TLS uses TLS for all nodes,
-     * and likewise for plaintext.
+     * Returns the name of the node attribute in which each node publishes the address of its Redis adapter. TLS
+     * adapters and plaintext adapters use different attributes, so that each kind advertises only its own kind to
+     * clients. A cluster client cannot mix the two: it uses TLS either for all nodes or for none.
      */
     default String addressAttribute() {
         return tls() ? "redis.tls-address" : "redis.address";

@@ -80,10 +80,12 @@ final class ServerCommands {
     }
 
     /**
-     * Implements {@code WAIT}, which never has to wait here. All earlier commands of the connection have completed
-     * before this command runs, and every completed write is already on a majority of its shard's replicas. The reply
-     * is the size of that majority for the shard with the fewest replicas. As in Redis, the leader's own copy is not
-     * counted.
+     * Implements {@code WAIT}, which replies immediately. The connection's earlier writes have completed before this
+     * command runs, and every completed write is already on a majority of its shard's replicas.
+     *
+     * <p>The reply to {@code WAIT} is the size of a majority minus one, because Redis does not count the leader's own
+     * copy. If the shards have different numbers of replicas, the smallest number is used. For example, the reply is 1
+     * for three replicas.
      */
     private void await(Call call) {
         call.integer(1); // As in Redis, any integer is accepted.

@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/** The options of {@code SET} and {@code GETEX}, which share their syntax and their error replies. */
+/**
+ * The options of the commands {@code SET} and {@code GETEX}. One class handles both commands, because the options have
+ * the same syntax and the same error replies.
+ */
 final class SetOptions {
 
     private enum Unit {

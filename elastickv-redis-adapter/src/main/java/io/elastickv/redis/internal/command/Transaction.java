@@ -13,17 +13,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes an {@code EXEC} as a transaction of the store. The commands run in order against an {@link Overlay}, and run
- * again if the store repeats the transaction after a conflict.
+ * Executes an {@code EXEC} as a transaction of the store. The queued commands run in order against an {@link Overlay},
+ * which collects their writes in memory. If the store retries the transaction after a conflict, the commands run again.
  *
- * <p>A trial run on the event loop first finds out whether the commands read stored keys. Commands such as {@code SET}
- * and {@code MSET} read nothing. If there are only such commands, their writes are sent directly as one batch.
+ * <p>A transaction whose commands read no stored keys, such as a series of {@code SET} and {@code MSET} commands, takes
+ * a shortcut. Its writes are sent directly to the store as one batch. To detect this case, the commands first run once
+ * on the event loop as a trial.
  */
 public final class Transaction implements Handler {
 
     /**
-     * The maximum total size of the values that a transaction's commands may write in one attempt. Running the commands
-     * consists mostly of copying those values, and copying this many bytes takes at most about a second.
+     * The maximum total size of the values that a transaction's commands may write in one attempt. The limit keeps an
+     * attempt to about one second at most, because most of an attempt's time goes into copying the written values.
      */
     private static final long MAX_WRITTEN_BYTES = 1L << 30;
 
@@ -38,8 +39,8 @@ public final class Transaction implements Handler {
     private final TransactionLimiter limiter;
     private final Bytes[] keys;
     /**
-     * The replies of the commands that have no keys and therefore run only once. The commands with keys may run several
-     * times, and each execution adds their replies to a copy of this array.
+     * The replies of the commands without keys, which run only once. The commands with keys run again in every attempt
+     * at the transaction. Each attempt copies this array and fills in their replies.
      */
     private final Reply[] replies;
 
@@ -47,9 +48,9 @@ public final class Transaction implements Handler {
     private final long[] nanos;
 
     /**
-     * Creates the transaction and runs those of its commands that have no keys. Such commands affect only the
-     * connection and the Redis server, not the stored data. They therefore run only once, on the event loop, even if
-     * the transaction is retried.
+     * Creates the transaction, and immediately runs the queued commands that have no keys. Commands without keys affect
+     * only the connection and the Redis server, not the stored data. They therefore run only once, on the event loop,
+     * even if the transaction is retried.
      */
     Transaction(
             List<QueuedCommand> commands,
@@ -107,7 +108,8 @@ public final class Transaction implements Handler {
                     ? CompletableFuture.completedFuture(reply)
                     : store.execute(batch).thenApply(applied -> reply);
         }
-        // Which keys the commands read can depend on the stored data, so all keys are declared.
+        // Tell the store that the transaction may read any of its keys. The keys that the commands actually read are
+        // not known in advance, because they can depend on the stored data.
         List<Bytes> declared = List.of(keys);
         List<Bytes> valueKeys = trial.keysOfReadValues();
         return limiter.transact(store, declared, transaction -> {

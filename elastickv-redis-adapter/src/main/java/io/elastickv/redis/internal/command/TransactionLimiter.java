@@ -14,11 +14,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the transactions that an adapter has in progress. A node refuses asynchronous transactions beyond a limit that
- * a few pipelining clients can reach on a small heap. Further commands therefore wait here, in the order of their
- * arrival. The limits of each connection bound the number of waiting commands.
+ * Limits the number of transactions that an adapter runs at the same time, and queues the rest in the order of their
+ * arrival. Without this queue, a few pipelining clients could exceed the node's own limit on asynchronous transactions,
+ * which is low on a small heap. The node would then refuse transactions.
  *
- * <p>A waiting command needs no timer, because the transactions ahead of it have earlier deadlines. Thread-safe.
+ * <p>The queue of waiting transactions cannot grow without bound, because each connection limits its own commands in
+ * flight.
+ *
+ * <p>A queued command needs no timeout timer. The transactions ahead of it have earlier deadlines, so they end, and the
+ * command gets its turn, before its own deadline. Thread-safe.
  */
 final class TransactionLimiter {
 
@@ -36,7 +40,10 @@ final class TransactionLimiter {
     private long runningBytes;
     private boolean starting;
 
-    /** Creates a limiter that leaves a part of the node's limit to the application's own transactions. */
+    /**
+     * Creates a limiter whose limit is lower than the node's limit on asynchronous transactions. The difference stays
+     * available for the application's own transactions.
+     */
     TransactionLimiter(Duration timeout) {
         this(Math.min(Runtime.getRuntime().maxMemory() / 128, 128 << 20), timeout, System::nanoTime);
     }
@@ -74,7 +81,8 @@ final class TransactionLimiter {
     private <T> CompletableFuture<T> start(
             AsyncKeyValueStore store, List<Bytes> keys, Function<Transaction, T> body, long arrivalNanos) {
         long leftNanos = timeoutNanos - (nanoTime.getAsLong() - arrivalNanos);
-        // A transaction that starts just before its deadline would end with an unknown outcome.
+        // Refuse the transaction if it has used up most of its timeout while waiting. If it started now, it would
+        // likely time out, and the client would not know whether it took effect.
         if (leftNanos < timeoutNanos / 4) {
             return CompletableFuture.failedFuture(
                     new CommandException("TRYAGAIN Too many commands are waiting on this node: not applied"));
@@ -90,7 +98,10 @@ final class TransactionLimiter {
         return runningBytes == 0 || runningBytes + bytes <= maxBytes;
     }
 
-    /** Starts waiting transactions in a loop and not recursively, because thousands of them may fail at once. */
+    /**
+     * Frees the room of a finished transaction and starts the waiting transactions that now fit. The method uses a
+     * loop, because thousands of waiting transactions may fail in a row, and recursion would then nest too deeply.
+     */
     private void release(long bytes) {
         synchronized (this) {
             runningBytes -= bytes;

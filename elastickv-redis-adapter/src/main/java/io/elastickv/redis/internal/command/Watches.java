@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
 /**
- * The keys that a connection watches, with the state that each key had at the time of its {@code WATCH}. Keys are added
- * on the connection's event loop when {@code WATCH} arrives. Their state is recorded from any thread before
- * {@code WATCH} replies.
+ * The keys that a connection watches, with the state that each key had at the time of its {@code WATCH}. When a
+ * {@code WATCH} command arrives, the connection's event loop adds the keys. The state of those keys is recorded
+ * afterwards, on any thread, but always before {@code WATCH} replies.
  */
 final class Watches {
 
@@ -25,8 +25,11 @@ final class Watches {
     private static final int FAN_OUT = 64;
 
     /**
-     * The observed state of a key. A value that an earlier transaction of the same commit has written has the version
-     * 0, which differs from every version that {@code WATCH} can have seen.
+     * The version and the expiry of a key at one moment, used to detect a change.
+     *
+     * <p>The store can commit several transactions together. If an earlier transaction in such a group has written the
+     * key, later transactions in the group see the version 0. {@code WATCH} never records the version 0, so the key
+     * correctly counts as changed.
      */
     private record Seen(long version, Optional<Instant> expiresAt) {
 

@@ -4,9 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A glob pattern as used by {@code KEYS}, which supports {@code ? * [abc] [^a] [a-z] \x} and matches byte by byte.
- * After a mismatch, the matcher backtracks only to the last star, as in the classic wildcard algorithm (R. Kirschner).
- * Matching therefore takes time at most proportional to the pattern length times the text length. Immutable.
+ * An immutable glob pattern, as used by {@code KEYS}. The pattern supports {@code ? * [abc] [^a] [a-z] \x} and matches
+ * byte by byte.
+ *
+ * <p>Matching takes time at most proportional to the pattern length times the text length. The bound holds because the
+ * matcher backtracks only to the last star after a mismatch, as in the classic wildcard algorithm (R. Kirschner).
  */
 public final class Glob {
 
@@ -74,8 +76,9 @@ public final class Glob {
     }
 
     /**
-     * Parses a character class as Redis does, and returns the position after the class. An unterminated class extends
-     * to the end of the pattern. In {@code [a-]}, the bracket is the end of a range and does not close the class.
+     * Parses a character class such as {@code [a-z]}, and returns the position after the class. Two special cases
+     * follow Redis. A class without a closing bracket extends to the end of the pattern. In {@code [a-]}, the character
+     * {@code ]} is the upper end of the range and does not close the class.
      */
     private static int readClass(byte[] pattern, int from, long[] set, boolean ignoreCase) {
         int at = from;

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A reply to a client, independent of the protocol version. {@link ReplyWriter} encodes a reply as RESP2 or RESP3. A
- * reply takes ownership of the byte arrays passed to it, so the caller must not modify them afterwards. Immutable.
+ * An immutable reply to a client, independent of the protocol version. {@link ReplyWriter} encodes a reply as RESP2 or
+ * RESP3. A reply does not copy the byte arrays that it is given, so the caller must not modify those arrays afterwards.
  */
 public sealed interface Reply {
 
     /**
-     * The maximum memory, in bytes (see {@link #weight}), of a reply that contains several values. A reply with a
-     * single value can hold the largest value that the store allows.
+     * The maximum memory, in bytes (see {@link #weight}), of a reply that contains several values. The limit does not
+     * apply to a reply with a single value, which may be as large as the store allows.
      */
     long MAX_BYTES = 64L << 20;
 

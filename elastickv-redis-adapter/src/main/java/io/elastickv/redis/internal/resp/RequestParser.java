@@ -7,8 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses requests from a byte stream. A request is either an array of bulk strings or a line of text (an inline
- * command). The parser does not allocate memory for a length that a client merely declares: it reads a string only
- * after all of its bytes have arrived. The error messages match Redis's {@code networking.c}. Not thread-safe.
+ * command). The error messages match Redis's {@code networking.c}. Not thread-safe.
+ *
+ * <p>A client cannot make the parser allocate memory just by announcing a large length. The parser reads a string only
+ * after all of the string's bytes have arrived.
  */
 public final class RequestParser {
 

@@ -14,8 +14,15 @@ final class AdvertisedHost {
     private AdvertisedHost() {}
 
     /**
-     * Returns the configured host if there is one, and otherwise the bind address. If the adapter is bound to all
-     * interfaces, returns the host of the node's cluster address, or the loopback address as a last resort.
+     * Returns the host that the adapter advertises to clients. The result is the first of these options that is
+     * available:
+     *
+     * <ul>
+     *   <li>the configured host
+     *   <li>the bind address, unless the adapter is bound to all interfaces
+     *   <li>the host of the node's cluster address
+     *   <li>the loopback address
+     * </ul>
      */
     static String choose(@Nullable String configured, InetSocketAddress bound, ElastickvNode node) {
         if (configured != null) {

@@ -254,8 +254,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     /**
      * Schedules a check that disconnects the client if the client reads no replies within the read timeout. The check
-     * resolves a deadlock. The adapter stops reading commands when the unread replies exceed the buffer limit, but many
-     * clients do not read any reply until they have sent all their commands.
+     * breaks a deadlock. The adapter stops reading commands when the unread replies exceed the buffer limit. Many
+     * clients, in turn, read no reply until they have sent all their commands, so both sides would wait forever.
      */
     private void scheduleStallCheck(CommandPipeline commands) {
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
@@ -291,10 +291,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Returns a value that changes when the client reads replies, so that two results can be compared to detect a
-     * stalled client. The value may change only after the client has read several hundred kilobytes. It consists of the
-     * number of writability changes, the number of unsent bytes, and the number of bytes already sent from the first
-     * pending message.
+     * Returns counters that change when the client reads replies. If two calls return equal results, the client counts
+     * as stalled. The counters may change only after the client has read several hundred kilobytes. The three counters
+     * are:
+     *
+     * <ul>
+     *   <li>the number of times that the channel's writability has changed
+     *   <li>the number of unsent bytes
+     *   <li>the number of bytes already sent from the first pending message
+     * </ul>
      */
     private List<Long> sent(Channel channel) {
         ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();

@@ -26,11 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules the commands of one connection. A command starts after all earlier commands that share a key with it have
- * completed. A command on the whole store starts after all earlier commands have completed, and later commands wait for
- * it. Commands on the same key therefore take effect in the client's order, while commands on different keys run
- * concurrently. Adjacent commands on the same key are merged into one store operation where possible. Replies are
- * always sent in the order of the commands.
+ * Schedules the commands of one connection. Commands on the same key take effect in the client's order, while commands
+ * on different keys run concurrently. The rules are:
+ *
+ * <ul>
+ *   <li>A command starts after all earlier commands that share a key with it have completed.
+ *   <li>A command on the whole store runs alone. It waits for all earlier commands, and all later commands wait for it.
+ *   <li>Adjacent commands on the same key are merged into one store operation where possible.
+ *   <li>Replies are always sent in the order of the commands.
+ * </ul>
  *
  * <p>All methods except {@link #ended} must be called on the connection's event loop. Commands that complete on other
  * threads are handed to the event loop through a lock-free list. Adding a command wakes the event loop only if the list
@@ -61,7 +65,7 @@ final class CommandPipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
     private static final int MAX_GROUP = 128;
-    /** The memory overhead, in bytes, of a command in the pipeline, in addition to its arguments and its reply. */
+    /** The bytes of memory that one command in the pipeline occupies, not counting the arguments and the reply. */
     private static final int CALL_BYTES = 128;
 
     private final CommandTable table;
@@ -114,9 +118,11 @@ final class CommandPipeline {
     }
 
     /**
-     * Returns whether the connection should stop reading commands for now. There is a limit on the number of commands
-     * in flight and a limit on buffered bytes. A completed command whose reply the client has not read yet counts only
-     * toward the byte limit, because many clients send all their commands before they read any reply.
+     * Returns whether the connection should stop reading commands for now. Reading stops when either the commands in
+     * flight or the buffered bytes reach their limit.
+     *
+     * <p>A completed command no longer counts as in flight, even if the client has not read the reply. Only the reply's
+     * bytes count. This rule is needed because many clients send all their commands before they read any reply.
      */
     boolean full() {
         return unfinished >= maxCalls
@@ -313,8 +319,14 @@ final class CommandPipeline {
     }
 
     /**
-     * Returns the call that could be merged with {@code call}, or null if there is none. That call must be of the same
-     * Redis command, must be the only call that waits for {@code call}, and must wait for no other call.
+     * Returns the next call if it can be merged with {@code call}, or else null. The next call must meet three
+     * conditions:
+     *
+     * <ul>
+     *   <li>It is the same Redis command as {@code call}.
+     *   <li>It is the only call that waits for {@code call}.
+     *   <li>It waits for nothing but {@code call}.
+     * </ul>
      */
     private static @Nullable PendingCall follower(PendingCall call, CommandSpec spec) {
         List<PendingCall> dependants = call.dependants;

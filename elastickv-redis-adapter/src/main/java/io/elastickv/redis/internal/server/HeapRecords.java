@@ -6,9 +6,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 
 /**
- * Keeps TLS records on the heap while they are only partly received or are waiting to be written to the socket. A large
- * value is encrypted all at once, so without this handler the whole encrypted value would occupy direct memory. See
- * {@link HeapRegion}.
+ * Keeps TLS records on the heap instead of in direct memory. This applies to records that are only partly received, and
+ * to records that wait to be written to the socket. A large value is encrypted all at once, so without this handler the
+ * whole encrypted value would occupy direct memory. See {@link HeapRegion}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
 final class HeapRecords extends ChannelDuplexHandler {
@@ -17,10 +17,12 @@ final class HeapRecords extends ChannelDuplexHandler {
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * The number of short TLS records written since the channel became unwritable (its outgoing buffer is full). The
-     * server writes no Redis replies in that state, but the TLS layer still writes short records to answer protocol
-     * messages such as key update requests. A client that never reads could make these records accumulate without
-     * limit, so the connection is closed when this count exceeds {@link #MAX_SURPLUS_RECORDS}.
+     * The number of short TLS records written since the channel's outgoing buffer became full. If the count exceeds
+     * {@link #MAX_SURPLUS_RECORDS}, the connection is closed.
+     *
+     * <p>While the outgoing buffer is full, the server writes no Redis replies. However, the TLS layer still answers
+     * protocol messages, such as key update requests, with short records. Without a limit, a client that never reads
+     * could make these records accumulate forever.
      */
     private int surplus;
 

@@ -15,8 +15,8 @@ import java.nio.channels.WritableByteChannel;
 final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 
     /**
-     * A string is sent as a {@code HeapRegion} only if it is larger than this size. A smaller string is sent more
-     * efficiently in one write together with the output before and after it.
+     * The size above which a string is sent as a {@code HeapRegion}. For a smaller string, it is more efficient to send
+     * the string and the surrounding output in a single write.
      */
     static final int MIN_BYTES = 64 * 1024;
 

@@ -14,8 +14,9 @@ final class OutputLimits {
 
     private static final WriteBufferWaterMark USER = new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
     /**
-     * The write buffer water marks for an unauthenticated client. They are very low because Netty underestimates the
-     * memory of waiting replies: it counts only their lengths, but even a short reply may occupy a whole buffer.
+     * Netty's write buffer water marks for an unauthenticated client. The marks are very low because Netty
+     * underestimates the memory of waiting replies. Netty counts only the length of each reply, but even a short reply
+     * may occupy a whole buffer.
      */
     private static final WriteBufferWaterMark UNAUTHENTICATED = new WriteBufferWaterMark(128, 256);
 

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command in a connection's pipeline, from its arrival until its reply is written. All methods except {@link #reply}
- * are called on the connection's event loop.
+ * One command in a connection's pipeline. The object exists from the command's arrival until the reply has been
+ * written. Only {@link #reply} may be called from any thread; all other methods run on the connection's event loop.
  */
 final class PendingCall extends Call {
 
@@ -54,8 +54,8 @@ final class PendingCall extends Call {
     boolean closeAfter;
 
     /**
-     * The reply, which is set once by the thread that completes the call. That thread then passes the call to the
-     * connection's {@link CommandPipeline}, and only afterwards does the event loop read this field.
+     * The reply. The thread that completes the call sets this field once, and then passes the call to the connection's
+     * {@link CommandPipeline}. The event loop reads the field only after this handover.
      */
     @Nullable
     Reply reply;
@@ -104,7 +104,7 @@ final class PendingCall extends Call {
         startNanos = System.nanoTime();
     }
 
-    /** Returns the nanoseconds from the start of the call until it received its reply. */
+    /** Returns the time in nanoseconds between the start of the call and the moment when the reply was set. */
     long nanos() {
         return nanos;
     }

@@ -88,7 +88,10 @@ public final class RedisServer implements Server, AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
     private final ExecutorService blocking;
-    /** Limits concurrent TLS handshakes. A connection counts toward the client limit only after its handshake. */
+    /**
+     * Limits the number of concurrent TLS handshakes. A separate limit is needed, because a connection counts toward
+     * the limit on clients only after its handshake has finished.
+     */
     private final Semaphore handshakes;
 
     private final ShortLivedThreads shortLivedThreads;

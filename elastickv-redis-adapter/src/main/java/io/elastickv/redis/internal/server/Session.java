@@ -76,8 +76,9 @@ final class Session implements ClientState {
     }
 
     /**
-     * Returns whether the reply to the command that has just run must be suppressed. The result can differ from that of
-     * {@link #suppressNext}, because the command may have been {@code CLIENT REPLY ON}.
+     * Returns whether the reply to the command that has just run must be suppressed. {@link #suppressNext} answers the
+     * same question before the command runs. The two answers can differ, because the command itself may have been
+     * {@code CLIENT REPLY ON}.
      */
     boolean suppresses() {
         boolean result = replies == ReplyMode.OFF || skipping;

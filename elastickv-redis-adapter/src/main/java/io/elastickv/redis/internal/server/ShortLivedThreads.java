@@ -6,8 +6,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 
 /**
- * Calls Netty on a short-lived thread. Netty stores thread-local objects in every thread that calls it. In a long-lived
- * thread, such as a thread of an application server, these objects would keep an undeployed application in memory.
+ * Makes calls to Netty on a short-lived thread, to prevent a memory leak. Netty stores thread-local objects in every
+ * thread that calls it. In a long-lived thread of an application server, these objects would keep an application in
+ * memory after it has been undeployed.
  */
 final class ShortLivedThreads {
 

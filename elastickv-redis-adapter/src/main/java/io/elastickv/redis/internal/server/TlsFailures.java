@@ -17,9 +17,9 @@ final class TlsFailures {
     static Refusal refusal(Throwable failure) {
         Refusal found = Refusal.HANDSHAKE_FAILED;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // Some causes of a failed handshake have no exception type of their own and are recognized by the
-            // exception's message. If the JDK changes those messages, the only effect is that the failure is reported
-            // with less specific advice.
+            // Some causes of a failed handshake have no exception type of their own, so this class recognizes them by
+            // the text of the exception's message. If a later JDK changes the text, nothing breaks. The failure is
+            // merely reported with less specific advice.
             String message = String.valueOf(cause.getMessage());
             if (cause instanceof CertificateExpiredException || cause instanceof CertificateNotYetValidException) {
                 return Refusal.EXPIRED_CERTIFICATE;
@@ -28,8 +28,9 @@ final class TlsFailures {
             } else if (message.contains("Empty") && message.contains("certificate chain")) {
                 return Refusal.NO_CERTIFICATE;
             } else if (message.contains("Received fatal alert") || cause instanceof BadPaddingException) {
-                // When an OpenSSL client aborts a TLS 1.3 handshake, it sends its alert unencrypted. The JDK cannot
-                // decrypt the alert and reports it as a corrupt record (BadPaddingException).
+                // A BadPaddingException can mean that the client aborted the handshake. An OpenSSL client that aborts a
+                // TLS 1.3 handshake sends its alert unencrypted. The JDK tries to decrypt the alert, fails, and reports
+                // a corrupt record.
                 return Refusal.BROKEN_OFF;
             }
         }

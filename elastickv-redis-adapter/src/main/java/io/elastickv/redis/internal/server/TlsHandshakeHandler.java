@@ -53,8 +53,9 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
      */
     private @Nullable PeerNameCheck nameCheck;
     /**
-     * The scheduled task that ends a handshake that takes too long. It is non-null while the connection holds a permit
-     * of {@link #handshakes}, the semaphore that limits the number of concurrent handshakes.
+     * The scheduled task that aborts the handshake if the handshake takes too long. The field is non-null for as long
+     * as this connection holds a permit of the semaphore {@link #handshakes}, which limits the number of concurrent
+     * handshakes.
      */
     private @Nullable Future<?> deadline;
 
@@ -97,7 +98,10 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Inserts the TLS handlers before this handler and returns true, or rejects the client and returns false. */
+    /**
+     * Starts the TLS handshake by inserting the TLS handlers before this handler, and returns true. If the client has
+     * to be rejected instead, returns false.
+     */
     private boolean begin(ChannelHandlerContext ctx, ByteBuf first) {
         if (!beginsHandshake(first)) {
             refuse(Refusal.PLAIN_AT_TLS, "");
@@ -149,7 +153,8 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
     private void admit(ChannelHandlerContext ctx) {
         Refusal refusal = settings.clientCertificates() ? checkCertificate(ctx) : null;
         if (refusal != null) {
-            // Defer the error, because the last handshake message may not have been written yet.
+            // Send the error reply in a later task, because the last message of the TLS handshake may not have been
+            // written yet.
             ctx.executor().execute(() -> LingeringClose.sendErrorAndClose(ctx, "client refused: " + refusal.why));
             return;
         }
@@ -158,14 +163,17 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
         ctx.fireChannelActive();
     }
 
-    /** Logs and returns the reason for rejecting the client's trusted certificate, or returns null to accept it. */
+    /**
+     * Makes further checks on a client certificate that the TLS handshake has already found trusted. Returns null if
+     * the certificate is acceptable. If it is not, logs and returns the reason.
+     */
     private @Nullable Refusal checkCertificate(ChannelHandlerContext ctx) {
         SSLEngine engine = ctx.pipeline().get(SslHandler.class).engine();
         X509Certificate certificate;
         try {
             certificate = (X509Certificate) engine.getSession().getPeerCertificates()[0];
-            // The JDK does not check the validity period if a session is resumed or if the certificate itself is in the
-            // trust store.
+            // Check the certificate's validity period here, because the JDK skips this check in two cases: when a
+            // session is resumed, and when the certificate itself is in the trust store.
             certificate.checkValidity();
         } catch (CertificateException | SSLPeerUnverifiedException e) {
             refuse(e);

@@ -24,7 +24,11 @@ public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertifica
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsSettings.class);
 
-    /** Detects a broken supplier and an ineffective name requirement when the adapter starts. */
+    /**
+     * Checks the TLS settings when the adapter starts. The method throws if the supplier returns no usable
+     * {@code SSLContext}. It logs a warning if client certificates must contain a DNS name but clients are not asked
+     * for a certificate.
+     */
     void check() {
         SSLContext context = context();
         newEngine(context);
@@ -39,7 +43,10 @@ public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertifica
         return Objects.requireNonNull(contexts.get(), "tls: the supplier gave null");
     }
 
-    /** Creates a server-side engine for TLS 1.2 and 1.3, except for a version that the context or the JVM disables. */
+    /**
+     * Creates a server-side engine that accepts TLS 1.2 and 1.3. If the context or the JVM disables one of these
+     * versions, that version stays disabled.
+     */
     SSLEngine newEngine(SSLContext context) {
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);

@@ -1,6 +1,6 @@
 /**
- * Manages client connections: their life cycle, the order of their commands and their memory limits. Only this package
- * uses Netty's channels.
+ * Manages client connections. This package opens and closes connections, orders each connection's commands, and limits
+ * each connection's memory. No other package uses Netty's channels.
  */
 @NullMarked
 package io.elastickv.redis.internal.server;

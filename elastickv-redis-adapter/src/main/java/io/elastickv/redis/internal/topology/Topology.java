@@ -19,15 +19,18 @@ import java.util.Optional;
 /**
  * A snapshot of one node's view of the cluster, expressed in the model of Redis Cluster. Immutable.
  *
- * <p>The topology contains only nodes for which the address of the Redis adapter is known. If a shard's leader or the
- * leader's address is unknown, the topology reports another node as the owner of the shard's slots. All nodes use the
- * same rule to choose that substitute. Reporting it is safe, because every node accepts any command and forwards it if
- * necessary.
+ * <p>The topology lists only the nodes whose Redis address is known. If a shard has no known leader with a known
+ * address, another node is reported as the owner of the shard's slots. All nodes choose this substitute by the same
+ * rule. A substitute is safe, because every node accepts any command and forwards it if necessary.
  *
- * <p>In Redis, a node is either a master that owns slots or a replica of one master. An Elastickv node, however, can
- * lead some shards and follow others. A node that leads at least one shard is reported as the master of the slots of
- * those shards. A node that leads no shard is reported as a replica, and its master is the leader of the first shard
- * that the node follows.
+ * <p>A Redis node is either a master or a replica, whereas an Elastickv node can lead some shards and follow others.
+ * The roles are therefore mapped as follows:
+ *
+ * <ul>
+ *   <li>A node that leads at least one shard is reported as a master, and owns the slots of the shards that it leads.
+ *   <li>A node that leads no shard is reported as a replica. Its master is the leader of the first shard that the node
+ *       follows.
+ * </ul>
  *
  * <p>If every node leads a shard, all nodes are reported as Redis masters, and no master has replicas. For clients that
  * require replicas, {@link #followers()} lists nodes a second time, as replicas.
@@ -59,8 +62,8 @@ public final class Topology {
      *
      * @param slots the shard's slot ranges, in ascending order
      * @param master the node to which clients should send the shard's commands
-     * @param replicas the replicas of the master; nodes that are masters themselves are excluded, because clients would
-     *     reject the whole reply
+     * @param replicas the nodes that are reported as replicas of the master. A node that is itself a master is never
+     *     listed here, because clients would then reject the whole reply.
      */
     public record Shard(List<SlotRange> slots, Node master, List<Node> replicas) {}
 
@@ -246,12 +249,12 @@ public final class Topology {
     }
 
     /**
-     * Returns additional entries for clients that require each Redis master to have replicas. Each entry lists a node a
-     * second time, under a different ID, as a replica of a master. Clients can safely read from these nodes, because
-     * any node can serve reads of any key.
+     * Returns additional node entries for clients that require every Redis master to have replicas. Each entry repeats
+     * an existing node under a different ID, and presents the node as a replica of a master. Clients can safely read
+     * from these pretended replicas, because any node can serve reads of any key.
      *
-     * <p>If node A follows any shard that node B leads, there is one entry for A as a replica of B. The entry is
-     * omitted if {@link #nodes()} already lists A as a replica of B.
+     * <p>For each pair of nodes A and B where A follows a shard that B leads, the result lists A once as a replica of
+     * B. The pair is left out if {@link #nodes()} already lists A as a replica of B.
      */
     public List<Node> followers() {
         return followers;

@@ -124,8 +124,8 @@ class RequestParserTest {
     void announcedSizesAllocateNothing() throws ProtocolException {
         RequestParser parser = new RequestParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
         ByteBuf in = Unpooled.copiedBuffer("*1048576\r\n$16777216\r\n", ISO_8859_1);
-        // Allocating the declared sizes would take 16 MB for the array and 16 MB for the string on each of many
-        // connections.
+        // The parser must not allocate the sizes that a request merely announces. Here, that would take 16 MB for the
+        // array and 16 MB for the string, on each of many connections.
         List<RequestParser> parsers = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
             RequestParser each =
