@@ -40,8 +40,9 @@ import org.jgroups.JChannel;
  * the same list of founding members, even after members have been added or removed. The cluster forms when all founding
  * members are in contact for the first time. From then on, a majority of the current members is enough.
  *
- * <p>A node that is not a member receives the data and serves requests, but does not vote until it is added as a
- * member. On the default JGroups stack, start such a node with {@link Elastickv#join(String...) join} instead of seeds:
+ * <p>A node that is not a member receives the data and serves requests, but does not vote. On the default JGroups
+ * stack, start such a node with {@link Elastickv#join(String...) join} instead of seeds. The node votes once it has
+ * been added as a member. This example adds the member "d" and removes the member "a":
  *
  * <pre>{@code
  * node.admin().addReplica(0, "d", Duration.ofMinutes(5));

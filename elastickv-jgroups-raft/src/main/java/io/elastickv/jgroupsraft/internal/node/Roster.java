@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the nodes in the JGroups view, and exchanges a {@link PeerStatus} with each of them. The statuses are the
- * input for the cluster's shared clock, for the list of nodes that have no room for more data, and for the node list
- * that applications see. Thread-safe.
+ * input for the shared cluster clock, for the list of nodes whose memory is full, and for the node list that
+ * applications see. Thread-safe.
  */
 final class Roster {
 

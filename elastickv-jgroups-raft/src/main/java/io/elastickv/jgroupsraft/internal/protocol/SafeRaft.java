@@ -131,8 +131,8 @@ public final class SafeRaft extends GuardedRaft {
     @Override
     public void init() throws Exception {
         Objects.requireNonNull(raft_id, "The raft ID is not set.");
-        // Do not call RAFT.init(), because it registers an address generator. If this protocol runs in a fork stack,
-        // the generator would be added to the application's main channel.
+        // In a fork stack, skip RAFT.init(). That method registers an address generator, which would end up on the main
+        // channel of the application.
         if (!(stack instanceof ForkProtocolStack)) {
             super.init();
         }

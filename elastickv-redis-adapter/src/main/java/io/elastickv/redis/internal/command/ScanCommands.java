@@ -27,8 +27,8 @@ final class ScanCommands {
     private static final int DEFAULT_COUNT = 10;
 
     /**
-     * The minimum number of pages of keys that one {@code SCAN} command may read from the store. The command may read
-     * one more page for every {@link #PAGE} keys that its {@code COUNT} option requests.
+     * The base value of the limit on how many pages of keys one {@code SCAN} command reads from the store. The limit
+     * grows by one page for every {@link #PAGE} keys that the command's {@code COUNT} option requests.
      */
     private static final int MIN_PAGES = 64;
 

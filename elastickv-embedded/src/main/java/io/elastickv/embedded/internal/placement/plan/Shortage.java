@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.placement.plan;
 
 /**
  * Determines whether spreading load over more nodes is worthwhile. Client operations are logged, sent and applied in
- * batches. Spreading a shard's load makes these batches smaller, so each operation costs more. Spreading therefore pays
- * off only if one node has run out of CPU capacity while another node has spare capacity.
+ * batches. Splitting a shard or spreading its load makes these batches smaller, so each operation costs more. Spreading
+ * therefore pays off only if one node has run out of CPU capacity while another node has spare capacity.
  *
  * <p>The decision to spread load needs each node's CPU utilization, because a node's share of the operations does not
  * show how much capacity the node has left.
@@ -15,9 +15,11 @@ package io.elastickv.embedded.internal.placement.plan;
  * node's shard to go only to nodes that are already busy.
  *
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
- * inefficient batches, and it could handle far more requests in larger batches. A node that is already involved in
- * spreading load (see {@link Relief}) therefore counts as having spare capacity, whatever its utilization is. For such
- * a node, only its share of the load matters.
+ * inefficient batches, although it could handle far more requests in larger batches.
+ *
+ * <p>A node that is already involved in spreading load (see {@link Relief}) counts as having spare capacity even if its
+ * CPU is busy, because its batches can still grow. The exception is a node that carries far less than the mean load,
+ * whose CPU must be busy with other work.
  *
  * <p>A node's load report may lack the CPU utilization. Such a node may both give up load and take load, and the
  * planner decides only by the node's share of the total load.

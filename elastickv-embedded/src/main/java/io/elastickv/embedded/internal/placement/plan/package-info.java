@@ -79,8 +79,8 @@
  *   <li>A shard that was moved is left alone for a cooldown period.
  *   <li>The number of leadership transfers per minute is limited, which bounds the churn when the load changes faster
  *       than the planner can follow.
- *   <li>If the temporarily unreachable nodes number more than 2 % of the active nodes, the planner moves no replicas
- *       for balancing.
+ *   <li>If more than one node is temporarily unreachable for every 50 active nodes, the planner moves no replicas for
+ *       balancing.
  * </ul>
  *
  * <h2>Sources</h2>
