@@ -118,8 +118,8 @@ public final class Codecs {
      * Returns a key codec under which the whole key determines the slot, even if the encoded key contains braces.
      *
      * <p>Normally, only the text in a key's first pair of braces, the {@linkplain KeySlot hash tag}, determines the
-     * slot. If that first pair is empty, the whole key counts instead. The returned codec therefore writes
-     * <code>{}</code> in front of the bytes of {@code codec}.
+     * slot. If that first pair is empty, the whole key counts instead. The returned codec therefore writes <code>{}
+     * </code> in front of the bytes of {@code codec}.
      *
      * <p>Because of the <code>{}</code> prefix, keys that were written with {@code codec} alone cannot be found with
      * the returned codec. The returned codec {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.

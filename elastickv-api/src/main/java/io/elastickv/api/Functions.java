@@ -169,8 +169,8 @@ public interface Functions {
     }
 
     /**
-     * Runs a registered transaction function as a strictly serializable transaction. The limits of {@link
-     * KeyValueStore#transact(java.util.Collection, java.util.function.Function)} apply.
+     * Runs a registered transaction function as a strictly serializable transaction. The limits of
+     * {@link KeyValueStore#transact(java.util.Collection, java.util.function.Function)} apply.
      *
      * <p>Function calls that have a key in common run one after the other, even if the calls come from different nodes.
      * Several such calls are committed together.

@@ -16,8 +16,8 @@ public interface Grant extends AutoCloseable {
 
     /**
      * Returns whether the lock or permits are still held, according to this node's clock. The result is only a hint,
-     * because the lease may expire right after this check. For reliable protection, pass the
-     * {@linkplain #fence fencing token} to the protected resource and have the resource verify the token.
+     * because the lease may expire right after this check. For reliable protection, pass the {@linkplain #fence fencing
+     * token} to the protected resource and have the resource verify the token.
      *
      * @return {@code true} if the grant is open and its lease has not expired
      */

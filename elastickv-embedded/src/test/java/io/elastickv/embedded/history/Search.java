@@ -37,9 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Search {
 
-    /**
-     * A possible state of the register. Each bit in the two bit sets stands for one in-flight operation.
-     */
+    /** A possible state of the register. Each bit in the two bit sets stands for one in-flight operation. */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
     /** The key under which configurations are memoized. */

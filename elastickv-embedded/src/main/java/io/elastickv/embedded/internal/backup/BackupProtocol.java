@@ -32,10 +32,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <i>release</i> request resumes the shard's writes, which a <i>freeze</i> request has paused. The captured
  *       state is kept. The request is granted only if the writes stayed paused and the replica remained the leader. The
  *       response has the same layout as the response to <i>freeze</i>.
- *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is {@code
- *       complete u8 | total blocks i64 | total entries i64 | count i32}, followed by
- *       {@code entries i32 | CRC i32 | length i32 | payload} for each block. The totals are final only if
- *       {@code complete} is 1.
+ *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is
+ *       {@code complete u8 | total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC
+ *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1.
  *   <li>An <i>end</i> request discards the state that was captured for the export. If the request names a turn in the
  *       queue of exports instead, the request ends that turn. The response is empty.
  * </ul>

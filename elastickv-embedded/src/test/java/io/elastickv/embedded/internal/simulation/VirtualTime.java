@@ -4,9 +4,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The virtual clock and the queue of future events. Events that are due at the same time run in scheduling order.
- */
+/** The virtual clock and the queue of future events. Events that are due at the same time run in scheduling order. */
 final class VirtualTime {
 
     static final long MICRO = 1_000;

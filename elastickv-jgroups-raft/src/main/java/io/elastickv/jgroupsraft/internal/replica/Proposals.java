@@ -25,8 +25,8 @@ final class Proposals {
     private static final int COMMAND_OVERHEAD_BYTES = 32;
 
     /**
-     * Defines which batches of commands count as small. A batch is small if its size is below
-     * {@code limit / SMALL_DIVISOR}, where {@code limit} is the maximum number of uncommitted bytes.
+     * Defines which batches of commands count as small. A batch is small if its size is below {@code limit /
+     * SMALL_DIVISOR}, where {@code limit} is the maximum number of uncommitted bytes.
      */
     private static final int SMALL_DIVISOR = 64;
 

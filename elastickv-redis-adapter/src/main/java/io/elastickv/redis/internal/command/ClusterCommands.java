@@ -16,10 +16,9 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The library name by which the adapter recognizes the Redis client Lettuce, which needs a special
-     * {@code CLUSTER NODES} reply. If Lettuce is configured to read from replicas, it fails when a master has no
-     * replica. The reply for Lettuce therefore lists nodes twice: the second entry has a different ID and presents the
-     * node as a replica.
+     * The library name by which the adapter recognizes the Redis client Lettuce, which needs a special {@code CLUSTER
+     * NODES} reply. If Lettuce is configured to read from replicas, it fails when a master has no replica. The reply
+     * for Lettuce therefore lists nodes twice: the second entry has a different ID and presents the node as a replica.
      *
      * <p>Send the duplicate node entries only to the Lettuce client. Lettuce identifies nodes by ID, so it treats the
      * duplicates as additional nodes. Other clients identify nodes by address and must not see an address twice.

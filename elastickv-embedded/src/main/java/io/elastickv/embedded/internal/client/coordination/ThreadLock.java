@@ -33,7 +33,7 @@ final class ThreadLock implements FencedLock {
 
     /**
      * @param holds the hold counts of all locks of the node. Because the map is shared, two lock objects with the same
-     * name behave as one lock.
+     *     name behave as one lock.
      */
     ThreadLock(Grants grants, Wanted wanted, Map<Holder, Hold> holds) {
         this.grants = grants;

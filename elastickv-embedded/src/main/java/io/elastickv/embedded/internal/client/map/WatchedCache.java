@@ -39,7 +39,7 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
 
     /**
      * @param awaitWatch whether the constructor waits until the watch is registered. The constructor does not wait for
-     * a cluster that is unavailable.
+     *     a cluster that is unavailable.
      */
     @SuppressWarnings("ReferenceEquality") // KeyWatch returns the same watch if subscribing will wait.
     WatchedCache(StoreMap<K, V> map, NearCacheOptions options, KeyWatch<Bytes, Bytes> changes, boolean awaitWatch) {

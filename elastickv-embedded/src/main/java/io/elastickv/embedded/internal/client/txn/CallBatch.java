@@ -137,7 +137,7 @@ final class CallBatch {
 
     /**
      * @param current the executor that is running this method, or null if that executor does not belong to one of the
-     * calls
+     *     calls
      */
     private void runCalls(@Nullable Executor current) {
         while (!attempt.isConflicted()) {

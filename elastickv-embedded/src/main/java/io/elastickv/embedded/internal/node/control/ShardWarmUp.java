@@ -1,10 +1,5 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.ResultCodec;
-import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.command.QueryCodec;
-import io.elastickv.embedded.internal.command.Query;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
@@ -12,10 +7,15 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.Query;
+import io.elastickv.embedded.internal.command.QueryCodec;
+import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;

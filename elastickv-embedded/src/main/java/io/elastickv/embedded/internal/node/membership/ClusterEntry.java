@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.embedded.internal.node.control.ShardWarmUp;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.control.ShardWarmUp;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.NodeContext;

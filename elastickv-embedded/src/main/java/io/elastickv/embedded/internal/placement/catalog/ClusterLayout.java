@@ -43,10 +43,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Format 1 starts with the line {@code elastickv-layout 1}. The lines {@code shards=}, {@code replication=} and
  *       {@code member=name host port nodeId} follow. The last line is {@code crc32c=} with the checksum of all
  *       preceding text as eight hexadecimal digits.
- *   <li>Format 2 is used once a member has replaced a lost data directory. The first line is
- *       {@code elastickv-layout 2}. The list of members is followed by one line {@code successor=name since nodeId} for
- *       each new directory. The three fields are the member's name, the approximate time of the replacement and the new
- *       directory's ID.
+ *   <li>Format 2 is used once a member has replaced a lost data directory. The first line is {@code elastickv-layout
+ *       2}. The list of members is followed by one line {@code successor=name since nodeId} for each new directory. The
+ *       three fields are the member's name, the approximate time of the replacement and the new directory's ID.
  *   <li>Format 3 is used once a node has joined or left the cluster. The first line is {@code elastickv-layout 3}. This
  *       format adds the current members, before the {@code successor=} lines. First, the line {@code roster=revision}
  *       gives the revision of the cluster's metadata that lists these members. Then each member has a line

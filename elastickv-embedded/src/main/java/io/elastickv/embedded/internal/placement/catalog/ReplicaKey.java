@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
  *
  * <p>The {@link #text() text form} of a replica key is part of the replica's
  * {@link io.elastickv.embedded.internal.raft.MemberId}. For a replica that has existed since the cluster was formed,
- * the text is just the {@code directory} field. For a replica that was added later, the text is
- * {@code directory + "." + version}.
+ * the text is just the {@code directory} field. For a replica that was added later, the text is {@code directory + "."
+ * + version}.
  *
  * <p>The {@code version} field makes it possible to prove that a replica is permanently out of its Raft group. The
  * group's configurations have increasing numbers. A leader may add the replica only while the current configuration's

@@ -80,9 +80,7 @@ final class Targets {
         return chosen;
     }
 
-    /**
-     * Returns a score for how full a node is: {@code replicaCount / meanReplicaCount + load / meanLoad}.
-     */
+    /** Returns a score for how full a node is: {@code replicaCount / meanReplicaCount + load / meanLoad}. */
     double fill(int node) {
         double byCount = nodes.replicas[node] / meanReplicas;
         return planning.loaded ? byCount + nodes.load[node] / planning.meanLoad : byCount;

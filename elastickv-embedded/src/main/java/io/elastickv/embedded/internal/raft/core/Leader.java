@@ -22,9 +22,9 @@ final class Leader {
     /** A proposal counts as small if its size is below {@code 1 / SMALL_PART} of the limit on uncommitted bytes. */
     private static final int SMALL_PART = 64;
     /**
-     * Sets the extra room for small proposals, which may exceed the limit on uncommitted bytes by the fraction
-     * {@code 1 / RESERVED_PART}. When large values have used up the limit, the leader thus still accepts small writes.
-     * The leader also still accepts a command to split the shard, which would reduce the load.
+     * Sets the extra room for small proposals, which may exceed the limit on uncommitted bytes by the fraction {@code 1
+     * / RESERVED_PART}. When large values have used up the limit, the leader thus still accepts small writes. The
+     * leader also still accepts a command to split the shard, which would reduce the load.
      */
     private static final int RESERVED_PART = 8;
 

@@ -116,8 +116,8 @@ final class SlotTable {
     }
 
     /**
-     * Returns the first slot in a range that may hold a key that has expired by {@code nowMillis}. Returns
-     * {@code last + 1} if there is no such slot.
+     * Returns the first slot in a range that may hold a key that has expired by {@code nowMillis}. Returns {@code last
+     * + 1} if there is no such slot.
      */
     int nextWithExpired(int first, int last, long nowMillis) {
         for (int slot = first; hadExpiries && slot <= last; slot++) {
