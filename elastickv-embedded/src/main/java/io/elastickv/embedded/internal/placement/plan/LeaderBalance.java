@@ -261,7 +261,7 @@ final class LeaderBalance {
         double reduction = cost * (higher - after);
         if (after <= higher - Math.max(measure.gain, measure.gainPart * cost)
                 && reduction > bestReduction
-                && !planning.relief.isDisturbedBy(shard, to)
+                && !planning.spreading.isDisturbedBy(shard, to)
                 && isBearable(measure, shards.leadCost[shard], from, to)) {
             bestReduction = reduction;
             bestShard = shard;
@@ -309,7 +309,7 @@ final class LeaderBalance {
                 continue;
             }
             int to = nodes.indexOf(preferred);
-            if (to == leader || to == NodeTable.UNKNOWN || planning.relief.isDisturbedBy(s, to)) {
+            if (to == leader || to == NodeTable.UNKNOWN || planning.spreading.isDisturbedBy(s, to)) {
                 continue;
             }
             for (int r = 0; r < shards.replicaCount(s); r++) {

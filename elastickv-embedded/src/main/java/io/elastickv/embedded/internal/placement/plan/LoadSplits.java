@@ -80,7 +80,7 @@ final class LoadSplits {
         String leader = handsOver ? nodes.name(first.to()) : null;
         Operation split = new Operation.SplitShard(state.id(), state.epoch(), point.childSlots(), leader);
         planning.add(RULE, split, describe(first, point, handsOver));
-        planning.relief.include(split);
+        planning.spreading.include(split);
         if (!handsOver) {
             pieces.forEach(piece -> piece.expect(nodes, shards));
         }

@@ -123,7 +123,7 @@ final class MergeRule {
 
     private boolean hasTooManyShards() {
         return remaining - settings.minShards() > SPARE_SHARDS_PER_NODE * nodes.activeCount
-                && !planning.hasPassed(planning.relief.lastSplitMillis(), settings.coldMillis());
+                && !planning.hasPassed(planning.spreading.lastSplitMillis(), settings.coldMillis());
     }
 
     /**
@@ -239,7 +239,7 @@ final class MergeRule {
         if (to == NodeTable.UNKNOWN) {
             return "the shard could be merged with its neighbor, but none of the neighbor's nodes can take a replica";
         }
-        if (planning.relief.isDisturbedBy(shard, to)) {
+        if (planning.spreading.isDisturbedBy(shard, to)) {
             return "the shard could be merged with its neighbor, but its nodes are busy spreading load";
         }
         return planning.budgets.refusesMove(shards.leader[shard], to, size);

@@ -45,7 +45,7 @@ final class PlanningPass {
     final Shortage shortage;
 
     /** The nodes among which load is being spread. */
-    final Relief relief;
+    final SpreadingNodes spreading;
 
     /** The number of leadership transfers that the budget for the current minute still allows for balancing. */
     private int transfersLeft;
@@ -61,7 +61,7 @@ final class PlanningPass {
         this.shards = new ShardTable(catalog, loads, nodes);
         this.budgets = new BudgetTracker(settings.budgets(), nodes.size);
         this.memory = new MemoryTracker(loads.memory(), nodes, shards);
-        this.relief = new Relief(catalog.spreading(), now, nodes, shards);
+        this.spreading = new SpreadingNodes(catalog.spreading(), now, nodes, shards);
         this.transfersLeft =
                 settings.budgets().transfersPerNodeAndMinute() * nodes.activeCount - countRecentTransfers(catalog);
         for (RunningOperation operation : catalog.running()) {
@@ -70,7 +70,7 @@ final class PlanningPass {
         this.loadsChange = loads.changing();
         this.meanLoad = nodes.mean(nodes.load);
         this.loaded = meanLoad >= settings.costs().minNodeNanos() && meanLoad > 0;
-        this.shortage = new Shortage(nodes, shards, loads, settings.balance(), relief);
+        this.shortage = new Shortage(nodes, shards, loads, settings.balance(), spreading);
     }
 
     /**

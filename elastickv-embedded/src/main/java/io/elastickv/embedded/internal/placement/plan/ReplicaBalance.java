@@ -170,7 +170,7 @@ final class ReplicaBalance {
 
     private boolean isPossible(int shard, int from, int to) {
         return count[to] + 1 < count[from]
-                && !planning.relief.isDisturbedBy(shard, to)
+                && !planning.spreading.isDisturbedBy(shard, to)
                 && !mustWait(shard, to)
                 && targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
                 && planning.budgets.roomInto(to)
@@ -188,7 +188,7 @@ final class ReplicaBalance {
     private boolean mustWait(int shard, int to) {
         Shortage shortage = planning.shortage;
         return planning.loaded
-                && !planning.hasPassed(planning.relief.lastMillis(), POSTPONED_MILLIS)
+                && !planning.hasPassed(planning.spreading.lastMillis(), POSTPONED_MILLIS)
                 && (shortage.isSaturated(to) || shortage.isSaturated(shards.leader[shard]))
                 && (count[to] >= mean / 2 || nodes.load[to] >= planning.meanLoad / 2);
     }

@@ -17,7 +17,7 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>A node that is already involved in spreading load (see {@link Relief}) counts as having spare capacity even if its
+ * <p>A node that is already involved in spreading load (see {@link SpreadingNodes}) counts as having spare capacity even if its
  * CPU is busy, because its batches can still grow. The exception is a node that carries far less than the mean load,
  * whose CPU must be busy with other work.
  *
@@ -59,7 +59,7 @@ final class Shortage {
     private final boolean[] room;
     private final boolean nowhere;
 
-    Shortage(NodeTable nodes, ShardTable shards, Loads loads, PlanSettings.Balance balance, Relief relief) {
+    Shortage(NodeTable nodes, ShardTable shards, Loads loads, PlanSettings.Balance balance, SpreadingNodes spreading) {
         scarce = balance.scarce();
         use = new double[nodes.size];
         reason = new boolean[nodes.size];
@@ -78,7 +78,7 @@ final class Shortage {
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
-            boolean elastic = relief.involves(n) && nodes.load[n] >= LEAST_ELASTIC * mean;
+            boolean elastic = spreading.involves(n) && nodes.load[n] >= LEAST_ELASTIC * mean;
             room[n] = bySlots || (loads.hasReported(nodes.name(n)) && (elastic || !(use[n] > roomy)));
             open += room[n] && nodes.active[n] ? 1 : 0;
         }

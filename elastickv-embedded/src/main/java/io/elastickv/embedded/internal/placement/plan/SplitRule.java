@@ -74,7 +74,7 @@ final class SplitRule {
         if (high == NodeTable.UNKNOWN
                 || !planning.shortage.isOn(high)
                 || planning.shortage.isSaturated(high)
-                || planning.relief.involves(high)
+                || planning.spreading.involves(high)
                 || mean < LEAST_LED * nodes.mean(nodes.steadyLoad)
                 || nodes.steadyLead[high] <= balance.stop() * mean
                 || nodes.leadLoad[high] <= balance.stop() * nodes.mean(nodes.leadLoad)) {

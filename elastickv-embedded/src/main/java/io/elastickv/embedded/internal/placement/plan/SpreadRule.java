@@ -102,7 +102,7 @@ final class SpreadRule {
             underloaded.set(n, nodes.load[n] < mean / balance.start());
         }
         for (int n = 0; n < nodes.size; n++) {
-            boolean continues = planning.relief.involves(n) && planning.shortage.isSaturated(n);
+            boolean continues = planning.spreading.involves(n) && planning.shortage.isSaturated(n);
             overloaded.set(n, nodes.load[n] > (continues ? balance.stop() : balance.start()) * mean);
             sources.set(n, nodes.isUp(n) && (overloaded.get(n) || !underloaded.isEmpty()));
         }
@@ -252,6 +252,6 @@ final class SpreadRule {
 
     private void add(Operation operation, String reason) {
         planning.add(RULE, operation, reason);
-        planning.relief.include(operation);
+        planning.spreading.include(operation);
     }
 }

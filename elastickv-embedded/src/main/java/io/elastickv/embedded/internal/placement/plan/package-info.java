@@ -67,7 +67,7 @@
  *   <li>Balancing starts only when a node's load exceeds {@code mean * start}, and continues until the load has fallen
  *       to {@code mean * stop}. Both factors are settings, and {@code stop} is the lower factor. The planner keeps no
  *       state, so it learns from the recent operations in the cluster's metadata that balancing has started (see
- *       {@link io.elastickv.embedded.internal.placement.plan.Relief}).
+ *       {@link io.elastickv.embedded.internal.placement.plan.SpreadingNodes}).
  *   <li>Every leadership transfer or replica move must lower the maximum of its two nodes' loads by at least the
  *       setting {@code gain}. Each operation thus lowers the sum of the squares of all nodes' loads by at least
  *       {@code 2 * movedLoad * gain}. This sum cannot fall forever. Under a constant load, the operations therefore

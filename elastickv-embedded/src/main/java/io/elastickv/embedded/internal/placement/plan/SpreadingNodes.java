@@ -10,7 +10,7 @@ import java.util.List;
  * is finished. First, the thresholds for moving more load between these nodes are easier to meet than at the start.
  * Second, optional work, such as evening out replica counts, avoids these nodes.
  */
-final class Relief {
+final class SpreadingNodes {
 
     /**
      * How long after the end of a load-spreading operation its nodes still count as being involved in spreading load.
@@ -23,7 +23,7 @@ final class Relief {
     private long lastMillis = ShardStamps.NEVER;
     private long lastSplitMillis = ShardStamps.NEVER;
 
-    Relief(List<CatalogView.Spreading> operations, long now, NodeTable nodes, ShardTable shards) {
+    SpreadingNodes(List<CatalogView.Spreading> operations, long now, NodeTable nodes, ShardTable shards) {
         this.nodes = nodes;
         this.shards = shards;
         this.involved = new boolean[nodes.size];
