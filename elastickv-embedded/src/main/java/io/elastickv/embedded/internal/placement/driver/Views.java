@@ -27,11 +27,13 @@ final class Views {
 
     private final DriverContext context;
     private final Map<Integer, Long> sizes;
+    private final RecentReplicaChanges recentChanges;
     private final List<NodeState> nodes = new ArrayList<>();
 
     Views(DriverContext context, Map<Integer, Long> sizes) {
         this.context = context;
         this.sizes = sizes;
+        this.recentChanges = new RecentReplicaChanges(context);
         for (CatalogNode node : context.catalog().nodes().values()) {
             nodes.add(state(node, context.nodes().get(node.name())));
         }
@@ -117,7 +119,8 @@ final class Views {
     }
 
     private ShardState state(CatalogShard shard) {
-        ReplicaSet known = context.members().get(shard.id());
+        ReplicaSet observed = context.members().get(shard.id());
+        ReplicaSet known = observed == null ? null : recentChanges.correct(shard.id(), observed);
         return new ShardState(
                 shard.id(),
                 shard.epoch(),

@@ -25,6 +25,8 @@ import io.elastickv.embedded.internal.placement.plan.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.ShardStamps;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PlacementDriverTest {
 
@@ -200,6 +202,28 @@ class PlacementDriverTest {
     void aMergeWithAnotherShardThanTheOneMeantIsRefused() {
         DriverRig rig = quiet(4, 4);
         assertThat(rig.refused(new Request.Merge(1, 3))).contains("shard 3 does not follow shard 1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOutdatedListOfReplicasAfterAMoveCausesNoRepair(boolean promotionSeen) {
+        DriverRig rig = quiet(4, 4);
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.rounds(2);
+        FakeWorld.Group group = rig.world.groups.get(2);
+        assertThat(group.replicas.keySet()).containsExactly("n1", "n3", "n4");
+        rig.request(new Request.Move(2, "n4", "n2"));
+        rig.rounds(1);
+        group.replicas.get("n2").voter = promotionSeen;
+        rig.world.tick(1);
+        rig.world.outOfSight.add(2);
+
+        rig.rounds(20);
+
+        assertThat(rig.begun).hasSize(1);
+        assertThat(group.replicas.keySet()).containsExactly("n1", "n2", "n3");
+        rig.world.outOfSight.clear();
+        rig.settleAndCheck();
     }
 
     @Test
