@@ -87,6 +87,9 @@ final class ChronicleGeneration {
      */
     private boolean overwriting;
 
+    /** See {@link #takeWritten}. */
+    private boolean written;
+
     // The position of nextKey().
     private int nextSegment;
     private final Queue<byte[]> listedKeys = new ArrayDeque<>(0);
@@ -143,6 +146,7 @@ final class ChronicleGeneration {
 
     /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */
     <R> @Nullable R write(byte[] key, byte[] value, Reader<R> reader) {
+        written = true;
         byte[] location = overwriting ? locate(key) : null;
         if (location != null && ChronicleValueReader.size(location) == value.length) {
             return overwrite(ChronicleValueReader.address(location), value, reader);
@@ -205,6 +209,7 @@ final class ChronicleGeneration {
                 return null;
             }
             R old = read(entry.value(), reader);
+            written = false;
             entries--;
             keyBytes -= key.length;
             valueBytes -= entry.value().size();
@@ -242,6 +247,13 @@ final class ChronicleGeneration {
     /** Returns whether the map must not receive further writes. */
     boolean isFull() {
         return entries > maxEntries || bytes() > maxBytes || fewTiersLeft;
+    }
+
+    /** Returns whether an entry was written after both the last removal and the last call of this method. */
+    boolean takeWritten() {
+        boolean result = written;
+        written = false;
+        return result;
     }
 
     long entries() {

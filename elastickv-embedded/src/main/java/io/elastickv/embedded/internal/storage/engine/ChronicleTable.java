@@ -33,6 +33,12 @@ final class ChronicleTable {
     private static final double SHRINK_BELOW = 0.8;
     private static final long MIN_SAVED_BYTES = 64 << 10;
 
+    /**
+     * The least unused memory for which a map that is still being written is replaced. Copying such a map delays its
+     * writers, and their new entries may reuse the memory anyway.
+     */
+    private static final long MIN_SAVED_BYTES_WHILE_WRITTEN = 1 << 20;
+
     /** When a map is shrunk, the new map's capacity is the current number of entries times this factor. */
     private static final int SHRUNK_RESERVE = 2;
 
@@ -210,9 +216,11 @@ final class ChronicleTable {
     void compact() {
         for (Part part : List.copyOf(parts)) {
             ChronicleGeneration map = part.current;
-            if (map != null
-                    && map.bytes() < SHRINK_BELOW * map.peakBytes()
-                    && map.peakBytes() - map.bytes() >= MIN_SAVED_BYTES) {
+            if (map == null) {
+                continue;
+            }
+            long leastSaved = map.takeWritten() ? MIN_SAVED_BYTES_WHILE_WRITTEN : MIN_SAVED_BYTES;
+            if (map.bytes() < SHRINK_BELOW * map.peakBytes() && map.peakBytes() - map.bytes() >= leastSaved) {
                 replace(part, map, SHRUNK_RESERVE);
             }
         }

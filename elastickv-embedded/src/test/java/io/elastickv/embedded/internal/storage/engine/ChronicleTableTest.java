@@ -51,6 +51,26 @@ class ChronicleTableTest {
     }
 
     @Test
+    void aSmallSavingWaitsUntilTheWritesHaveStopped() {
+        for (int key = 0; key < 2_000; key++) {
+            write(key, 100);
+        }
+        finishResizing();
+        for (int key = 0; key < 1_500; key++) {
+            assertThat(table.remove(key(key), ChronicleGeneration::copyOf)).isEqualTo(model.remove(key));
+        }
+
+        write(1_999, 100);
+        table.compact();
+        assertThat(table.isResizing()).isFalse();
+
+        table.compact();
+        assertThat(table.isResizing()).isTrue();
+        finishResizing();
+        assertContents(2_000);
+    }
+
+    @Test
     void overwritingEveryValueDoesNotLeaveASecondCopy() {
         for (int round = 0; round < 3; round++) {
             for (int key = 0; key < 1_000; key++) {
