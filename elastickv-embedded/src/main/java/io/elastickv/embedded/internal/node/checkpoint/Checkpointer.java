@@ -126,6 +126,7 @@ public final class Checkpointer {
         }
         unhurried.remove(groupId);
         requested.add(groupId);
+        pollSoon.run();
     }
 
     /**

@@ -40,7 +40,7 @@ final class SnapshotFetch {
     private static final long OPEN_TIMEOUT_NANOS = 5_000_000_000L;
     private static final long READ_TIMEOUT_NANOS = 10_000_000_000L;
     private static final long CLOSE_TIMEOUT_NANOS = 1_000_000_000L;
-    private static final long LATER_NANOS = 100_000_000L;
+    private static final long LATER_NANOS = 50_000_000L;
     private static final long REOPEN_NANOS = 200_000_000L;
     private static final long ABORT_NANOS = 20_000_000_000L;
     private static final int MOST_DAMAGED = 3;
