@@ -81,6 +81,7 @@ final class LoadSplits {
         Operation split = new Operation.SplitShard(state.id(), state.epoch(), point.childSlots(), leader);
         planning.add(RULE, split, describe(first, point, handsOver));
         planning.spreading.include(split);
+        all.forEach(piece -> planning.spreading.include(piece.to()));
         if (!handsOver) {
             pieces.forEach(piece -> piece.expect(nodes, shards));
         }

@@ -63,6 +63,9 @@ final class ReplicaBalance {
                     "balancing is paused because some nodes do not answer and may come back");
             return;
         }
+        if (planning.loaded && !planning.shortage.isNowhere() && UnsettledLoads.exist(planning)) {
+            return; // The next passes may spread load to the nodes that a move would keep busy.
+        }
         double high = mean + tolerated(balance.start() * mean - mean);
         double low = mean - tolerated(mean - mean / balance.start());
         sort();

@@ -17,9 +17,9 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>A node that is already involved in spreading load (see {@link SpreadingNodes}) counts as having spare capacity even if its
- * CPU is busy, because its batches can still grow. The exception is a node that carries far less than the mean load,
- * whose CPU must be busy with other work.
+ * <p>A node that is already involved in spreading load (see {@link SpreadingNodes}) counts as having spare capacity
+ * even if its CPU is busy, because its batches can still grow. The exception is a node that carries far less than the
+ * mean load, whose CPU must be busy with other work.
  *
  * <p>A node's load report may lack the CPU utilization. Such a node may both give up load and take load, and the
  * planner decides only by the node's share of the total load.

@@ -60,7 +60,8 @@ final class SpreadingNodes {
         }
     }
 
-    private void include(int node) {
+    /** Includes a node that is about to receive load. */
+    void include(int node) {
         if (node != NodeTable.UNKNOWN) {
             involved[node] = true;
         }

@@ -192,6 +192,36 @@ final class SpreadingLimitsTest {
         assertThat(planned(Rule.LEADER_BALANCE)).isEmpty();
     }
 
+    @Test
+    void aLeadershipIsNotTransferredBecauseOfALoadThatHasEnded() {
+        for (int id = 0; id < 30; id++) {
+            String leader = id < 12 ? "a" : id < 21 ? "b" : "c";
+            shard(id, 1_000, leader, leader.equals("a") ? "b" : "a", leader.equals("c") ? "b" : "c");
+        }
+        shard(30, 0, "a", "b", "c");
+        loads.put(30, new ShardLoad(10, 1_400, 0, 0, 0, loads.get(30).slots(), List.of(), ShardLoad.NOT_COLD));
+        use.putAll(Map.of("a", 0.5, "b", 0.5, "c", 0.5));
+
+        assertThat(planned(Rule.LEADER_BALANCE))
+                .isNotEmpty()
+                .noneMatch(transfer -> transfer.groups().contains(30));
+    }
+
+    @Test
+    void replicasAreNotEvenedOutWhileAHotSpotIsAboutToBeSpread() {
+        overloadOneNode();
+        for (int id = 4; id < 16; id++) {
+            shard(id, 0, "d", "e", "f");
+        }
+        changing = true;
+        assertThat(planned(Rule.COUNT_BALANCE)).isEmpty();
+
+        for (int id = 0; id < 3; id++) {
+            report(id, 0, 10);
+        }
+        assertThat(planned(Rule.COUNT_BALANCE)).isNotEmpty();
+    }
+
     /** Creates the given number of shards. The first three shards get almost all of the load. */
     private void leaveShardsBehind(int count) {
         shard(0, 10_000, "a", "b", "c");
