@@ -8,9 +8,9 @@ import java.time.Instant;
  * @param clusterId the {@linkplain ClusterView#clusterId() ID} of the cluster that was backed up
  * @param takenAt the time of the backup, according to the clock of the node that wrote the file
  * @param shards the number of shards that the cluster had
- * @param entries the number of keys in the backup, not counting the store's own records for locks and transactions. An
- *     import of the backup reports the same number as {@link ImportResult#restored} plus {@link ImportResult#expired}.
- *     If an earlier release wrote the file, a key that changed during the export may be counted twice.
+ * @param entries the number of keys in the backup, without the store's own records for locks and transactions. When the
+ *     backup is imported, {@link ImportResult#restored} and {@link ImportResult#expired} add up to this number. In a
+ *     file from an earlier release, a key that changed during the export may be counted twice.
  * @param bytes the size of the file in bytes
  */
 public record BackupInfo(String clusterId, Instant takenAt, int shards, long entries, long bytes) {}

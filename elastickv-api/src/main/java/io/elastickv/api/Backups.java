@@ -59,8 +59,8 @@ public interface Backups {
      * @param timeout the maximum duration of the whole export
      * @return a description of the backup
      * @throws InvalidRequestException if the file already exists
-     * @throws UnavailableException if the export did not finish within the timeout, because a shard's leader was
-     *     unreachable or lost its leadership too soon. No file is created.
+     * @throws UnavailableException if the export did not finish within the timeout. The cause is a shard whose leader
+     *     was unreachable, or lost its leadership during the export. No file is created.
      */
     BackupInfo exportTo(Path file, Duration timeout);
 
@@ -137,9 +137,9 @@ public interface Backups {
      * <p>This method writes the matching keys and their values to a temporary file, so the values do not have to fit in
      * the heap. All matching keys must fit in the heap together.
      *
-     * <p>The cost of a scan depends on the prefix. If the matching keys belong to a small {@link DistributedMap}, the
-     * scan reads only that map. In all other cases, the scan reads the whole store. Before reading the whole store, the
-     * scan waits for every replica that is currently saving its state to disk (writing a checkpoint).
+     * <p>A scan of a small {@link DistributedMap} is cheap, because the scan reads only that map. Every other scan
+     * reads the whole store, even if few keys match. A scan of the whole store also has to wait for replicas that are
+     * saving their state to disk (writing a checkpoint).
      *
      * @param prefix the prefix of the keys to visit
      * @param timeout the maximum duration of the scan

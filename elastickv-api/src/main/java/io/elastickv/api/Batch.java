@@ -40,9 +40,8 @@ public final class Batch {
     }
 
     /**
-     * A batch step whose kind already existed in the first release of Elastickv. Kinds of steps that were added later
-     * implement only {@link Action}, and not this interface. This interface therefore never gets new subtypes, and a
-     * {@code switch} over its subtypes remains exhaustive.
+     * One of the kinds of batch steps that the first release of Elastickv had. This set of kinds is closed, so that an
+     * exhaustive {@code switch} over {@code Step} keeps compiling. Newer kinds of steps implement only {@link Action}.
      */
     public sealed interface Step extends Action {
         @Override

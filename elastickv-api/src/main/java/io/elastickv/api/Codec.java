@@ -76,9 +76,9 @@ public interface Codec<T> {
     }
 
     /**
-     * Encodes the beginning of a string key or byte key, for use as a search prefix in {@link KeyRange#startingWith}. A
-     * key that starts with {@code start} has an encoding that starts with the returned bytes. The encoding of any other
-     * key does not.
+     * Returns the bytes with which {@link KeyRange#startingWith} searches for string keys or byte keys. For example, if
+     * {@code start} is "ab", the encodings of "ab" and "abc" must begin with the returned bytes. The encoding of a key
+     * that does not begin with "ab" must not begin with these bytes.
      *
      * <p>The default implementation calls {@link #encode}. If {@code encode} appends an end marker, such as a
      * terminator byte, override this method to omit the marker.

@@ -29,9 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec that {@link #jsonKey} uses for keys. This codec may encode a key differently from the
-         * codec that {@link #codec} returns. Only that other codec must still find the keys that were stored before
-         * {@code jsonKey} existed.
+         * Creates the JSON codec that {@link #jsonKey} uses for keys. The new codec may encode a key differently from
+         * {@link #codec}. That is safe, because keys that were stored before {@code jsonKey} existed are looked up only
+         * with {@code codec}.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

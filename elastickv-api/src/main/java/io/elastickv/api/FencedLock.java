@@ -19,8 +19,8 @@ import java.util.concurrent.locks.Lock;
  * <p>The lock is held under a lease that the node renews. If the lease expires, the holding thread loses the lock, and
  * another thread may acquire the lock.
  *
- * <p>A thread that has lost the lock gets an {@link IllegalMonitorStateException} from two calls: a reentrant attempt
- * to lock again, and the thread's outermost {@link #unlock}.
+ * <p>If a thread has lost the lock and tries to lock it again reentrantly, the thread gets an
+ * {@link IllegalMonitorStateException}. The thread's outermost call of {@link #unlock} throws the same exception.
  *
  * <p>If the cluster is unavailable, acquiring the lock waits or fails as described in {@link DistributedSemaphore}.
  * {@link #newCondition} is not supported.

@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <ul>
  *   <li>The result has at most 16 KiB.
- *   <li>The results of the node's concurrent calls on the same key have at most 64 KiB together.
+ *   <li>If the calling node has several concurrent calls on the same key, their results have at most 64 KiB in total.
  * </ul>
  */
 public interface Functions {

@@ -68,9 +68,9 @@ public final class NearCacheOptions {
      * plus the length of the encoded value, plus 200 bytes of overhead. The decoded objects may occupy more memory than
      * this size.
      *
-     * <p>The limit on entries and the limit on bytes both apply. If a cache holds a mix of small and large entries,
-     * eviction may start before either limit is reached. However, nothing is evicted while the cache is below half of
-     * both limits.
+     * <p>The limit on entries and the limit on bytes both apply. To enforce both limits, the cache counts each entry as
+     * at least {@code maxBytes / maxEntries} bytes. A cache with both small and large entries may therefore start to
+     * evict before reaching either limit. Nothing is evicted while the cache is below half of both limits.
      *
      * @param bytes the maximum size in bytes, or {@link Long#MAX_VALUE} for no limit
      * @return the new options
@@ -121,13 +121,15 @@ public final class NearCacheOptions {
     }
 
     /**
-     * Returns options under which the cache looks up an entry by the key's {@code equals} and {@code hashCode}. By
-     * default, every read encodes the key to bytes instead, which is slower but safe for mutable keys. The copier gives
-     * the cache an immutable copy of each key. If all keys are immutable already, pass {@code key -> key}.
+     * Returns options that make reads faster, because the cache does not have to encode the key on every read. The
+     * cache instead finds an entry by the key's {@code equals} and {@code hashCode}.
      *
-     * @param copier a function that returns an immutable copy of a key. The copy must equal the key, and all keys that
-     *     equal the copy must have the same encoded bytes. If the function returns null for a key, the cache encodes
-     *     that key on every read.
+     * <p>A lookup by {@code equals} is safe only if the stored key never changes, so the cache stores a copy that
+     * {@code copier} makes. If all keys are immutable, pass {@code key -> key}.
+     *
+     * @param copier a function that returns an immutable copy of a key. The copy must equal the key. Equal keys must
+     *     have the same encoded bytes. The function may return null for a key, which the cache then encodes on every
+     *     read.
      * @return the new options
      */
     public NearCacheOptions withKeyCopier(Function<Object, @Nullable Object> copier) {

@@ -15,8 +15,8 @@ import java.util.OptionalInt;
  * @param kind the kind of operation
  * @param shard the ID of the affected shard. For a merge, this is the shard with the lower slots. The ID is empty if
  *     the operation affects a whole node or the catalog (the Raft group that stores the cluster's metadata).
- * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation that relieves a
- *     hot key, this is the slot of that key. For other operations, the value is empty.
+ * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation on a hot (very
+ *     busy) key, this is the key's slot. For all other operations, the value is empty.
  * @param what a human-readable description of the change
  * @param reason a human-readable explanation, including the measurements that led to the operation
  * @param by the origin of the operation. For an automatic operation, this is the name of the rule that requested it,
@@ -86,8 +86,8 @@ public record OperationInfo(
      * @param kind the kind of operation
      * @param shard the ID of the affected shard. For a merge, this is the shard with the lower slots. The ID is empty
      *     if the operation affects a whole node or the catalog (the Raft group that stores the cluster's metadata).
-     * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation that
-     *     relieves a hot key, this is the slot of that key. For other operations, the value is empty.
+     * @param slots the affected slots. For a split, these are the slots of the new shard. For an operation on a hot
+     *     (very busy) key, this is the key's slot. For all other operations, the value is empty.
      * @param what a human-readable description of the change
      * @param reason a human-readable explanation, including the measurements that led to the operation
      * @param by the origin of the operation. For an automatic operation, this is the name of the rule that requested

@@ -91,9 +91,9 @@ abstract class OrderedCodec<T> implements Codec<T> {
     }
 
     /**
-     * A codec that escapes the bytes of another codec. As a component of a composite key, a value ends with a
-     * terminator byte. As a whole key, a value has no terminator, so that the key for "ab" is a prefix of the key for
-     * "abc".
+     * A codec that escapes the bytes of another codec. Inside a composite key, a terminator byte marks the end of the
+     * value. If the value is the whole key, the terminator is omitted. The encoding of "ab" is then a prefix of the
+     * encoding of "abc".
      */
     static final class Escaped<T> extends OrderedCodec<T> {
         private final Codec<T> codec;

@@ -43,8 +43,9 @@ final class OrderedWriter {
     }
 
     /**
-     * Maps a byte to its counterpart in the reverse sort order. Only the 254 byte values that are not braces take part.
-     * Applying this method twice returns the original byte.
+     * Returns the byte that replaces {@code b} in a descending key: 0 becomes 255, 1 becomes 254, and so on. The
+     * mapping skips the two braces, so no other byte becomes a brace. Applying this method twice returns the original
+     * byte.
      */
     static int mirror(int b) {
         return MIRROR[b] & 0xff;

@@ -50,8 +50,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      *
      * <ul>
      *   <li>The node has stopped serving requests because of a failure.
-     *   <li>The node is cut off from the cluster. A node counts as cut off if it reaches none of the cluster's initial
-     *       members, and also lacks a reachable majority of replicas in every shard.
+     *   <li>The node is cut off from the cluster, which means that two conditions hold. The node cannot reach any of
+     *       the cluster's initial members. In addition, there is no shard in which the node can reach a majority of the
+     *       replicas.
      * </ul>
      *
      * @return {@code true} if {@link #missing()} is empty

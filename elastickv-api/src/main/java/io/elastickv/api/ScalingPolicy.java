@@ -21,9 +21,9 @@ import java.util.Objects;
  *       target. Without this margin, the cluster might need a new node right after removing a node.
  *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
  *       duration {@code addAfter}.
- *   <li>The cluster makes no scaling decisions based on load while any node is joining, being drained or unreachable.
- *       The same pause applies during the {@code cooldown} after the set of nodes has changed. If a running drain would
- *       leave fewer than {@code minNodes} nodes, the cluster still requests a new node without waiting for the drain.
+ *   <li>The cluster ignores the load while any node is joining, being drained or unreachable. The cluster also ignores
+ *       the load during the {@code cooldown} after the set of nodes has changed. If a running drain would leave fewer
+ *       than {@code minNodes} nodes, the cluster requests a new node without waiting for the drain to end.
  * </ul>
  *
  * @param operationsPerNode the number of operations per second that one node can handle, measured with the

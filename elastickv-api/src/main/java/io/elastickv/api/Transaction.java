@@ -121,8 +121,8 @@ public interface Transaction {
      * range that was read. If {@code list} returns {@code limit} entries, that part ends at the last returned entry. If
      * {@code list} returns fewer entries, that part is the whole range.
      *
-     * <p>Range reads count towards {@link #MAX_KEYS}. Each distinct position at which a range read starts counts as one
-     * key.
+     * <p>A range read counts as one key towards {@link #MAX_KEYS}. Several range reads that start at the same position
+     * count only once.
      *
      * @param <K> the type of the range's keys
      * @param <V> the type of the range's values

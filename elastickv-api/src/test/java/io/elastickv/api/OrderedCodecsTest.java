@@ -232,7 +232,8 @@ class OrderedCodecsTest {
             try {
                 decoded = sample.codec().decode(Bytes.copyOf(bytes));
             } catch (IllegalArgumentException | DateTimeException e) {
-                // Only one codec may throw a DateTimeException here: the codec for years, from its conversion function.
+                // The sample codec for Year converts a decoded number to a Year, which can throw a DateTimeException.
+                // All other codecs must throw an IllegalArgumentException.
                 assertThat(e instanceof IllegalArgumentException || key instanceof Year)
                         .isTrue();
                 rejected++;

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
  * is undefined, Spring, Kubernetes and other tools keep the placeholder as literal text. That text could then become a
  * password or another secret, and would be easy to guess.
  *
- * <p>A randomly generated password can contain text such as <code>${x}</code> by chance, and must not be rejected for
- * that. Text that looks like a placeholder therefore counts as a placeholder in only two cases:
+ * <p>A random password can contain text such as <code>${x}</code> by chance. To avoid rejecting such a password, this
+ * class reports a placeholder only if at least one of these conditions holds:
  *
  * <ul>
  *   <li>The name in the placeholder starts like an ordinary word, such as {@code secret}.
@@ -22,9 +22,9 @@ public final class Placeholders {
     private static final String NAME = "[A-Za-z_][\\w.-]*";
 
     /**
-     * Matches the variable name in a placeholder such as {@code $NAME}. The pattern is narrow, because real passwords
-     * often start with a dollar sign too. A name matches only if it is in upper case and looks like a variable. Such a
-     * name contains an underscore, or ends in SECRET or PASSWORD.
+     * Matches the variable name in a placeholder such as {@code $DB_HOST}. The name must be in upper case, and must
+     * either contain an underscore or end in SECRET or PASSWORD. The pattern is this strict because real passwords
+     * often start with a dollar sign too.
      */
     private static final String VARIABLE = "([A-Z][A-Z0-9]*(_[A-Z0-9]+)+|[A-Z]*(SECRET|PASSWORD))";
 
