@@ -42,8 +42,9 @@ class MistakenStartsIT {
     }
 
     /**
-     * Returns an engine for a cluster with a single founding member. Before founding a cluster, that member listens for
-     * other nodes for a while. With this engine, the listening lasts until {@link #assertDoesNotFound} is called.
+     * Returns an engine whose only founding member is {@code name}. A founding member listens for other nodes for a
+     * while before it founds a cluster. This engine has a stopped clock, so the member keeps listening until
+     * {@link #assertDoesNotFound} advances the clock.
      */
     private JGroupsRaft listeningFounder(String name) {
         return JGroupsRaft.members(name).foundingClock(foundingNanos::get);
@@ -77,7 +78,8 @@ class MistakenStartsIT {
     @Test
     void nodesThatEachNameOnlyThemselvesDoNotFoundTwoClusters() {
         try (NamedNodes nodes = new NamedNodes(directory, 3)) {
-            // Node "a" cannot found a cluster yet, so the outcome does not depend on the timing of the starts.
+            // Start "a" with a join address, which keeps "a" from founding a cluster. The test then does not depend on
+            // how soon "b" starts.
             nodes.start(nodes.builder("a", "a").seeds().join("127.0.0.1:" + nodes.portOf("b")));
             ElastickvNode b = nodes.start(nodes.builder("b", "b").replication(listeningFounder("b")));
 

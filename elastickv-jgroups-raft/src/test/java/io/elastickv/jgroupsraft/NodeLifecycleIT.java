@@ -173,8 +173,8 @@ class NodeLifecycleIT {
             long term = leader.raft().status().term();
 
             nodes.stop("a");
-            // Check that the node handed over its leadership while closing. It can have seen the next term only if the
-            // election began before the node stopped.
+            // The stopped node knows of a newer term. The next election must therefore have begun while the node was
+            // still running, which shows that the node handed over its leadership.
             assertThat(leader.raft().status().term()).isGreaterThan(term);
             assertThat(nodes.get("b").store().get(KEY)).isPresent();
         }

@@ -26,8 +26,8 @@ class NodeStatusIT {
         try (LocalCluster cluster = JGroupsTestEngine.cluster().nodes(3).startAndAwaitReady()) {
             cluster.store(0).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
             int follower = (cluster.awaitLeaderOf(0) + 1) % 3;
-            // Restart the node with the wrong clock. If the clock jumped while the node was running, the node would
-            // notice the jump by itself.
+            // Change the node's clock while the node is stopped. A running node would detect the clock jump, and this
+            // test needs a node that does not know that its clock is wrong.
             cluster.stop(follower);
             cluster.setClockOffset(follower, Duration.ofHours(1));
             ElastickvNode ahead = cluster.restart(follower);

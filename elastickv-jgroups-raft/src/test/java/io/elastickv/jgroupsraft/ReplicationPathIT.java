@@ -29,8 +29,8 @@ final class ReplicationPathIT {
 
     @BeforeAll
     static void startCluster() {
-        // Deliberately do not select the replication engine here. The tests that this module shares with the default
-        // engine do not select it either.
+        // Do not select a replication engine here. Like the tests that this module shares with the default engine, this
+        // test must get jgroups-raft without asking for it.
         cluster = LocalCluster.builder()
                 .storage(StorageEngine.OFF_HEAP)
                 .requestTimeout(PATIENCE)

@@ -254,8 +254,9 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // A large transaction takes two store operations instead of one. The extra operation is a read whose
-                // only purpose is to move the work to the thread that delivers the store's results.
+                // The small transaction is sent as one batch, which is one store operation. The large transaction takes
+                // two operations: a read and a commit. The read serves only to move the work off the connection's event
+                // loop, to the thread that delivers the store's results.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }

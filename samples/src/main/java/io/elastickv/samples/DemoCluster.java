@@ -121,9 +121,9 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // If awaitReady threw before its timeout, the node has failed and will never become ready, so stop
-                // waiting. The failure listener did not report this failure, because the node failed before the
-                // listener was subscribed.
+                // awaitReady throws before its timeout only if the node has failed, and a failed node never becomes
+                // ready. The check of "failure" above misses a node that failed before the failure listener was
+                // subscribed.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -146,8 +146,8 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // Acquire the lock of startNode, to wait for any node that is still starting. The resources are already closed,
-        // so startNode closes that node itself. No further node can start afterwards.
+        // startNode synchronizes on this object too, so this block waits for a node that is still starting. startNode
+        // closes that node itself, because "resources" is already closed. No further node can start afterwards.
         synchronized (this) {
             temporaryFiles.close();
         }

@@ -55,9 +55,10 @@ public final class HotSpotDemo implements Callable<Integer> {
     private static final int KEYS_OF_ONE_SLOT = 2_000;
     private static final double EXPONENT = 0.99;
     /**
-     * The share of the operations that the demo's second workload sends to a single slot. One fifth is the largest
-     * share that five nodes can still balance, because a slot cannot be split between nodes. At this share, a node that
-     * serves only the hot slot is as busy as each other node.
+     * The fraction of the operations that the demo's second workload sends to a single slot.
+     *
+     * <p>One node must serve the whole slot. With five nodes, each node's fair share is one fifth of the operations. If
+     * the slot received more, the cluster could not balance the load.
      */
     private static final double PART_OF_ONE_SLOT = 0.2;
 

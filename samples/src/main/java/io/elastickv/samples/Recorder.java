@@ -42,12 +42,13 @@ final class Recorder {
     }
 
     /**
-     * Waits until the current one-second interval ends, and records a sample. {@code storm} is the load generator.
-     * {@code before} holds the generator's counters from the start of the interval.
+     * Waits until the current one-second interval ends, and records a sample. The sample covers the operations that the
+     * load generator {@code storm} has counted since the snapshot {@code before}.
      */
     void second(Storm storm, Storm.Counts before) throws InterruptedException {
-        // If the caller was busy elsewhere for most of the interval, the sample would cover only a few milliseconds. In
-        // that case, start a new interval and leave a gap in the chart.
+        // Each interval normally starts where the previous interval ended. If this call comes half an interval late or
+        // more, too little of the interval is left to measure. In that case, start a new interval now and leave a gap
+        // in the chart.
         Instant called = Instant.now();
         Duration elapsed = Duration.between(previousEnd, called);
         boolean continues = !elapsed.isNegative() && elapsed.compareTo(INTERVAL.dividedBy(2)) < 0;

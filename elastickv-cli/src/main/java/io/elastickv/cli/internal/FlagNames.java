@@ -35,8 +35,8 @@ final class FlagNames {
             "replicas", "replication");
 
     /**
-     * Matches a Java method name in a message of the jgroups-raft engine. Such a message either rejects the method or
-     * recommends another engine for the method.
+     * Matches the name of a Java method in two error messages of the jgroups-raft engine: "NAME is not available with
+     * ..." and "... engine supports NAME; ...".
      */
     private static final Pattern METHOD =
             Pattern.compile("^\\w+(?= is not available with)|(?<=engine supports )\\w+(?=;)");

@@ -63,8 +63,9 @@ class LossCommandIT {
         ClientSession.Settings settings =
                 new ClientSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1", new SecurityOptions());
         try (ClientSession session = new ClientSession(() -> settings, out, out)) {
-            // Each command waits in vain for the lost majority, so a short timeout keeps the test fast. The client may
-            // need longer than that timeout to join the cluster.
+            // Two of the three nodes are gone, so each command waits until its timeout. A short timeout keeps the test
+            // fast. Joining the cluster may take longer than this timeout, so wait for the join before running the
+            // commands.
             ElastickvNode client = session.node();
             await().atMost(PATIENCE).until(() -> !client.cluster().shards().isEmpty());
             for (String line : List.of("go-on-without n1 n2", "go-on-without n1 n2 --accept-loss")) {

@@ -47,8 +47,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Operates one cluster with the tool. A copy of the executable jar runs outside the checkout and prints JSON. The text
- * output comes from a second client in this process.
+ * Tests the command-line tool against one cluster, in two ways. The JSON output is tested with a copy of the executable
+ * jar, which runs outside the checkout. The text output is tested with a client that runs in the test's JVM.
  */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ToolIT {
@@ -158,7 +158,8 @@ class ToolIT {
         IntStream.range(0, 20).forEach(i -> prices.put("item" + i, "price" + i));
         node.store().put(Bytes.utf8("plain"), Bytes.utf8("value"));
         JsonNode exported;
-        // A held lock adds system entries to the file, and those entries must not be counted.
+        // Hold a lock during the export, so that the backup file also contains internal entries. The reported number of
+        // entries must not include the internal entries.
         try (Grant held = node.coordination().mutex("during-export").acquire()) {
             exported = jar.run("export all.backup");
         }

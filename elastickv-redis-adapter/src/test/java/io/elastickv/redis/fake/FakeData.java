@@ -35,8 +35,8 @@ final class FakeData {
     private record Entry(Bytes value, long version, long expiresAtMillis) {}
 
     /**
-     * The expiry time that marks a key without an expiry. The number is lower than any real time, but the code that
-     * compares expiries treats it as later than any real time.
+     * The expiry time of a key that never expires. Although the value is negative, comparisons of expiries treat it as
+     * later than any real time.
      */
     private static final long NEVER = Long.MIN_VALUE;
 

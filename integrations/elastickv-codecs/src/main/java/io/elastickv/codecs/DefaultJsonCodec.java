@@ -63,8 +63,10 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Returns a key codec that applies all annotations, including those of Jackson 3. Use this codec only for keys that
-     * the previous release cannot have stored, because that release ignored Jackson 3 annotations.
+     * Returns a key codec that applies all annotations, including those of Jackson 3.
+     *
+     * <p>The previous release of Elastickv ignored Jackson 3 annotations, and so may encode the same key differently.
+     * Do not use this codec for keys that the previous release may have stored.
      */
     static <T> Codec<T> forNewKeys(Type type) {
         return new DefaultJsonCodec<>(type, false);
@@ -113,8 +115,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (jackson2 == null) {
-            // Only Jackson 3 is available. Writing the key with its annotations throws if the class was written for
-            // Jackson 2. That is intended, because Jackson 3 cannot reproduce the stored bytes of such a key.
+            // Only Jackson 3 is on the class path. If the key's class was written for Jackson 2, write(key) throws. The
+            // exception is intended: Jackson 3 cannot produce the bytes under which Jackson 2 has stored such a key.
             return legacyKey(key, requireNonNull(jackson3).write(key));
         }
         if (!keysHaveJackson3Annotations) {
@@ -135,20 +137,21 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without applying its Jackson 3 annotations. Even an annotation that masks sensitive data is
-     * ignored, for two reasons. With masked keys, the existing entries would no longer be found. In addition, different
-     * keys could get the same bytes.
+     * Encodes a key without applying its Jackson 3 annotations, as the previous release did.
      *
-     * @param annotated the key's JSON with the annotations applied, or null if that JSON is unknown. If ignoring the
-     *     annotations produces the same JSON, no warning is logged.
+     * <p>This method ignores even an annotation that masks a sensitive field of the key. Masking would change the key's
+     * bytes, so existing entries would no longer be found. Masking could also give two different keys the same bytes.
+     *
+     * @param annotated the key's JSON with the annotations applied, or null if unknown. This method logs a warning
+     *     unless the returned bytes equal this JSON.
      */
     private Bytes legacyKey(T key, byte @Nullable [] annotated) {
         Bytes stored;
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // Encoding without the annotations failed. The previous release would have failed in the same way, so no
-            // entry is stored under the old encoding. Applying the annotations is therefore safe.
+            // This key cannot be encoded without its annotations. The previous release ignored the annotations, so it
+            // cannot have stored an entry under this key. No existing entry is lost if the annotations are applied now.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts a mapper of Jackson 2. */
 final class Jackson2Adapter implements JacksonAdapter {
-    /** The default settings. The Jackson 2 mapper throws an exception for a class that was written for Jackson 3. */
+    /** The default Jackson 2 mapper. This mapper throws an exception for a class that was written for Jackson 3. */
     static final JsonClasses DEFAULT = checking(false);
 
     /** The settings of the previous release, which ignored the annotations of Jackson 3. */
@@ -42,8 +42,8 @@ final class Jackson2Adapter implements JacksonAdapter {
     }
 
     /**
-     * Returns settings that ignore Jackson 3 annotations, as the previous release did. However, these settings reject a
-     * class whose Jackson 3 annotations might mask (hide) sensitive data.
+     * Returns a Jackson 2 mapper that ignores Jackson 3 annotations, as the previous release did. If an ignored
+     * annotation might hide sensitive data, the mapper rejects the class instead.
      */
     static JsonClasses refusingOnlyMasks() {
         return RefusingOnlyMasks.INSTANCE;

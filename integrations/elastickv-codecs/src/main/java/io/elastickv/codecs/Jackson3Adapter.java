@@ -39,7 +39,10 @@ final class Jackson3Adapter implements JacksonAdapter {
     /** The default settings. The Jackson 3 mapper throws an exception for a class that was written for Jackson 2. */
     static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
 
-    /** Imitates the previous release, which used Jackson 2 and so ignored the annotations of Jackson 3. */
+    /**
+     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates the previous release of Elastickv,
+     * which used Jackson 2 and therefore did not apply these annotations.
+     */
     static final JsonClasses LEGACY = new JsonClasses(IGNORING, true);
 
     private final ObjectMapper mapper;
@@ -193,8 +196,8 @@ final class Jackson3Adapter implements JacksonAdapter {
     }
 
     /**
-     * Makes the mapper ignore a Jackson 3 annotation unless the same class also has the corresponding Jackson 2
-     * annotation.
+     * Makes the mapper ignore the annotations that a class has only in their Jackson 3 version. If the class has the
+     * same annotation for both Jackson 2 and Jackson 3, the annotation is applied.
      */
     private static final class OnlyJackson2Annotations extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;

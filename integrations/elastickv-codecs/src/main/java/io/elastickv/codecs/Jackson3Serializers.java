@@ -139,9 +139,10 @@ final class Jackson3Serializers extends ValueSerializerModifier {
         private String textOf(Object element, SerializationContext context, JsonOrder order) {
             var alone = new Alone(usual, element);
             if (context.getAttribute(Jackson3Serializers.class) instanceof ObjectMapper mapper) {
-                // Serialize the element in a separate context, because this text is only used for sorting. A context
-                // writes an object with an object ID in full only once. With a shared context, the real output would
-                // contain only the ID.
+                // This text is only a sort key, so write it in a separate serialization context. If an object has a
+                // Jackson object ID, a context writes the object in full the first time, and only the ID afterwards. In
+                // a shared context, the sort key would be that first time, and the real output would contain only the
+                // ID.
                 return writerOf(mapper).withAttribute(JsonOrder.class, order).writeValueAsString(alone);
             }
             var text = new StringWriter();

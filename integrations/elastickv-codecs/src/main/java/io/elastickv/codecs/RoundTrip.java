@@ -172,10 +172,9 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // The class may have fields that are not JSON properties and are therefore missing from the copy. If so, let
-        // equals decide whether those fields matter. If the copy equals the original, assume that the fields only hold
-        // cached results, and skip them. For all other classes, avoid calling equals, because a generated equals
-        // overflows the stack on a cyclic object graph.
+        // A field that is not a JSON property is missing from the copy. If equals says that the copy still equals the
+        // original, assume that such fields only cache results, and do not compare them. Call equals only for a class
+        // that has such fields, because a generated equals overflows the stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -204,13 +203,16 @@ final class RoundTrip {
      * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
      * in the original object.
      *
-     * <p>Jackson serializes the result of a field's getter, which can differ from the field's value. Two differences
-     * are harmless: the getter replaces null with a default, or the getter reorders a list. In those two cases, the
-     * copy is expected to hold the getter's result, so this method returns that result.
+     * <p>Jackson writes the result of the field's getter, which can differ from the field's value. This method returns
+     * the getter's result in two harmless cases:
      *
-     * <p>There is one exception to tolerating a getter that differs from its field. If the object's {@code equals}
-     * could notice the difference, storing the getter's result would lose data. This method then returns the field's
-     * value, so that the comparison reports the difference.
+     * <ul>
+     *   <li>The field is null, and the getter returns a default value.
+     *   <li>The field is a list, and the getter returns the same elements in another order.
+     * </ul>
+     *
+     * <p>If the object's {@code equals} might distinguish the getter's result from the field's value, the difference is
+     * not harmless. This method then returns the field's value, so that the caller reports the lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

@@ -36,8 +36,9 @@ public final class ElastickvCachingProvider implements CachingProvider {
     private static final Deque<Offer> OFFERS = new ConcurrentLinkedDeque<>();
 
     /**
-     * Identifies a cache manager. Besides the URI and the class loader, the identity includes the node that a framework
-     * has offered. Two application contexts in one JVM therefore get separate managers.
+     * Identifies a cache manager by its URI, its class loader, and the node that a framework has passed to
+     * {@link #offerNode}. Two application contexts in one JVM make separate offers, and therefore get separate
+     * managers.
      */
     private record Scope(
             URI uri, ClassLoader loader, @Nullable Offer offer) {}
@@ -126,9 +127,12 @@ public final class ElastickvCachingProvider implements CachingProvider {
     }
 
     /**
-     * Returns the thread's context class loader, provided that this loader is a descendant of the provider's class
-     * loader. Spring Boot DevTools and servlet containers load the application's classes with such a child loader, and
-     * replace the child loader at each restart.
+     * Returns the class loader of the application. If the thread's context class loader descends from the provider's
+     * class loader, the result is the context class loader. In all other cases, the result is the provider's class
+     * loader.
+     *
+     * <p>Spring Boot DevTools and servlet containers load the application's classes with a child class loader, and
+     * replace that loader at each restart.
      */
     private static ClassLoader applicationLoader() {
         ClassLoader own = ElastickvCachingProvider.class.getClassLoader();

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * operation that may call application code therefore has two steps. First, the operation runs outside any transaction.
  * Second, a transaction stores the result, provided that the entry has not changed in between.
  *
- * <p>An entry processor first runs outside the transaction. If another node changes the entry before the result is
- * stored, the processor runs again, this time inside the transaction. After repeated conflicts, the store then locks
- * the key.
+ * <p>An entry processor first runs outside any transaction. If another node changes the entry before the result is
+ * stored, the processor runs again inside the transaction. If that transaction conflicts repeatedly, the store locks
+ * the entry's key.
  */
 final class Operations<K, V> {
     enum Mode {
@@ -40,7 +40,10 @@ final class Operations<K, V> {
         READING,
         /** The operation counts as neither a hit nor a miss. */
         BLIND,
-        /** The operation counts as neither a hit nor a miss, and the caller has already called the cache writer. */
+        /**
+         * The operation is part of {@code putAll} or {@code removeAll}, which has already called the cache writer. The
+         * operation counts as neither a hit nor a miss.
+         */
         BULK
     }
 
@@ -132,9 +135,11 @@ final class Operations<K, V> {
     }
 
     /**
-     * Runs an operation outside any transaction, and then stores the result in a transaction. After a conflict, the
-     * store normally repeats only the transaction. This method restarts the whole operation only if the cache loader or
-     * the cache writer must be called again.
+     * Runs an operation outside any transaction, and then stores the result in a transaction.
+     *
+     * <p>If the entry has changed between the two steps, the operation must run again. Normally, the second run happens
+     * inside the transaction. If the second run may call the cache loader or the cache writer, this method starts over
+     * instead.
      *
      * <p>A new load cannot start inside the transaction. Each load first writes a marker key, and that write must be
      * committed before the loader is called.
@@ -163,9 +168,11 @@ final class Operations<K, V> {
     }
 
     /**
-     * Runs an operation on an entry that was read earlier, and stores the change. If the entry has changed in the
-     * meantime, the operation must run again. If that second run may need the cache loader or cache writer, the run
-     * cannot happen inside the transaction. This method then returns an empty optional, and the caller starts over.
+     * Runs an operation on the entry {@code found}, which was read earlier, and stores the change. If the entry has
+     * changed since that read, the operation runs again inside the transaction.
+     *
+     * <p>The cache loader and the cache writer must not be called inside a transaction. If a second run might call
+     * either, this method returns an empty optional instead, and the caller starts over.
      */
     private <R> Optional<Outcome<R>> runAndStore(
             K key,
@@ -226,8 +233,8 @@ final class Operations<K, V> {
      * Stores one of the values that the cache loader returned for a request with several keys. If the key was written
      * or removed during the load, the loaded value may be outdated and is not stored.
      *
-     * <p>The parameter {@code load} detects such a write or removal. The parameter is null if the loader returned a key
-     * that was not requested.
+     * <p>The argument {@code load} tells whether the key was written or removed while the loader ran. For a key that
+     * the loader returned without being asked for it, {@code load} is null.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();

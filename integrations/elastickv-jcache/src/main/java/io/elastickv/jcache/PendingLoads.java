@@ -78,12 +78,12 @@ final class PendingLoads {
      * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
      * key has already written the marker, the two loads share it.
      *
-     * <p>Concurrent loads of a key share one marker key, which one of the loads owns. When the owner finishes, the
-     * owner deletes the marker and thereby cancels the other loads.
+     * <p>The load that creates a key's marker owns the marker. When the owner finishes, the owner deletes the marker.
+     * The deletion cancels all other loads of that key that are still running.
      *
-     * <p>If {@code replaces} is true, the new load must overwrite an existing cache entry, and therefore takes over the
-     * ownership. Otherwise the previous owner, which may have read older data, could finish first and cancel the new
-     * load.
+     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and becomes the owner of the
+     * marker. The new load must be the owner because an owner that finishes cancels all other loads. An earlier load
+     * with older data could otherwise cancel the new load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -106,10 +106,9 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // The node's memory is full, so the node has refused to store the marker key that registers this load.
-            // Continue without a marker, because reads and removing entry processors must still work on a full node.
-            // The load gets an empty token, which matches no stored marker. As a result, the loaded value is not
-            // cached.
+            // The node's memory is full, so the marker could not be written. Do not fail, because reads, and entry
+            // processors that remove an entry, must work on a full node too. Continue with an empty token instead. No
+            // stored marker has an empty token, so this load counts as cancelled and its value is not cached.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);
@@ -156,7 +155,10 @@ final class PendingLoads {
             }
         }
 
-        /** Records that the transaction passed to {@link #end} has committed, so there is no marker left to delete. */
+        /**
+         * Records that the transaction passed to {@link #end} has committed. {@link #close} then does not try to delete
+         * the marker again.
+         */
         void ended() {
             ownedVersion = NOT_OWNER;
         }

@@ -165,9 +165,8 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // A deletion that the watch reports needs no JCache event. If the entry was removed, the watch has
-                // already delivered a special PUT that produced the event (see EntryStore.remove). If the cache was
-                // cleared, JCache requires no events.
+                // DELETE produces no JCache event. For a removed entry, the event came from the preceding PUT, which
+                // EntryStore.remove writes for this purpose. For a cleared cache, JCache requires no events.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -188,10 +187,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // After a RESET event, the watch lists all current entries of the cache. The listener normally does not receive
-        // these entries. However, if the listener was registered while the cluster was unavailable, the watch started
-        // late. This cache instance may have written entries before that start, and those writes appear only in the
-        // list. In that case, pass on the listed entries that this cache instance wrote.
+        // After a RESET event, the watch lists the existing entries, which normally produce no JCache events. The
+        // exception is a watch that started late because the cluster was unavailable. This cache instance may have
+        // written entries after the listener was registered but before the watch started. Those writes appear only in
+        // the listing, so the listed entries that this instance wrote do produce events.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -216,7 +216,10 @@ class LoadRacesIT {
         };
     }
 
-    /** Starts an operation and waits until its loader has read the row. The result lets the operation finish. */
+    /**
+     * Starts an operation, and pauses it after its cache loader has read the database row. Running the returned
+     * {@code Runnable} resumes the operation and waits for its end.
+     */
     private Runnable startPaused(Runnable operation) {
         var pause = new CompletableFuture<Boolean>();
         database.pauses.add(pause);

@@ -24,8 +24,8 @@ class SlowProcessorIT {
 
     @Test
     void aPutWaitsForTheProcessorBeyondTheRequestTimeout() {
-        // The short timeout applies to every call of this test. A slow disk must therefore not be able to delay any
-        // call.
+        // Keep the data in memory only. Every call of this test has the short request timeout, and a slow disk could
+        // make a call exceed it.
         try (LocalCluster cluster = LocalCluster.builder()
                         .nodes(1)
                         .shards(1)

@@ -127,8 +127,8 @@ public final class ElastickvMetrics implements MeterBinder {
     }
 
     /**
-     * Returns the node's statistics. The result is empty if the node is an implementation for an earlier release, which
-     * has no statistics.
+     * Returns the node's statistics, or an empty optional if the node provides none. An implementation of
+     * {@link ElastickvNode} that was written for an earlier release provides none.
      */
     private Optional<NodeStatistics> statistics() {
         try {

@@ -22,8 +22,8 @@ import java.util.Objects;
  *   <li>{@code elastickv.map.calls} for operations on a map. The tag {@code map} contains the name of the map.
  * </ul>
  *
- * <p>An operation on the store, such as a transaction or a batch, may use entries of maps. Such an operation is
- * additionally recorded as {@code elastickv.map.calls}, once for each of those maps.
+ * <p>A transaction, batch or other operation on the store may access entries of maps. The operation is then recorded
+ * once as {@code elastickv.calls}, and also once as {@code elastickv.map.calls} for each map that it accesses.
  *
  * <p>The tag {@code map} contains real names only for the first 100 maps that are used. All further maps share the tag
  * value {@code (other)}.

@@ -60,8 +60,8 @@ record ObservingProxy(
             Map.entry(Functions.class, "function."));
 
     /**
-     * The return types that send no request when they are created. Objects of these types send requests later, when the
-     * caller uses them.
+     * The return types of lazy methods. A method that returns one of these types sends no request itself. The requests
+     * are sent later, when the caller uses the returned object.
      */
     private static final Set<Class<?>> LAZY_RESULTS = Set.of(
             Iterable.class,

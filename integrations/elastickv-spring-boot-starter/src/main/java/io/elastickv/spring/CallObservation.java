@@ -16,8 +16,8 @@ import org.springframework.util.function.SingletonSupplier;
  * class replaces each node bean with an observing proxy. Maps, caches and sessions are built from the node bean, so
  * their calls are observed too.
  *
- * <p>If the application implements the node with its own class, that bean is not replaced. Other beans may inject the
- * node by that class, which the proxy does not extend.
+ * <p>A node bean is not replaced if its class is the application's own implementation of {@link ElastickvNode}. The
+ * proxy would not be an instance of that class, so other beans could no longer inject the node by that class.
  */
 record CallObservation(Environment environment, ObjectProvider<ObservationRegistry> registries)
         implements BeanPostProcessor {

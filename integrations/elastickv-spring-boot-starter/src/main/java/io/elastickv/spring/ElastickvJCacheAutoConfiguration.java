@@ -30,7 +30,10 @@ final class ElastickvJCacheAutoConfiguration {
         return new NodeOffer();
     }
 
-    /** The bean is lazy, so that an application can still call {@code useNode} before the manager is created. */
+    /**
+     * Creates the JCache manager. The bean is lazy, so that the application has time to choose the manager's node with
+     * {@link ElastickvCachingProvider#useNode}.
+     */
     @Bean
     @Lazy
     @ConditionalOnMissingBean

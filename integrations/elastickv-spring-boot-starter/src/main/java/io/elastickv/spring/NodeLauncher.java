@@ -117,9 +117,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         try {
             return own(builder);
         } catch (IllegalArgumentException e) {
-            // The start may have failed because a customizer has set seeds, which require the node to use its
-            // configured address. Try again with that address. If the cause was another invalid setting, the second
-            // attempt fails too.
+            // The first attempt normally uses a random free port. That setting is invalid if a customizer has set
+            // seeds, because a node with seeds must use its configured address. Try again with the configured address.
+            // If some other setting was invalid, this attempt fails too.
             return own(builder.address(
                     Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
                     Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));

@@ -26,9 +26,9 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * mistakes for the property {@code elastickv.port}. For a Service named {@code elastickv-seeds}, Kubernetes defines
  * variables that Spring mistakes for elements of {@code elastickv.seeds}.
  *
- * <p>A service link (an environment variable that Kubernetes defines for a Service) is never a valid property value, so
- * binding the property fails. After that failure, this handler binds the property again with the service links hidden.
- * The environment itself stays unchanged, because the application may use the variables.
+ * <p>If Spring mistakes a Kubernetes variable for a property, binding the property fails, because the value is never
+ * valid. This handler then binds the property again, and hides those variables during the second attempt. The variables
+ * stay in the environment, because the application may use them.
  */
 final class ServiceLinkFilter extends AbstractBindHandler {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("elastickv");
@@ -51,9 +51,9 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // Hide all Kubernetes service links from the lookup of the property. Hide fewer from placeholders, because a
-        // placeholder such as ${ELASTICKV_SERVICE_HOST} may refer to a service link on purpose. For placeholders, hide
-        // only the *_PORT variables that contain a URL.
+        // Bind the property again, and this time hide all variables that Kubernetes has defined for Services. A
+        // placeholder such as ${ELASTICKV_SERVICE_HOST} may name one of these variables on purpose. Placeholders can
+        // therefore still see the variables, except for the *_PORT variables that contain a URL.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

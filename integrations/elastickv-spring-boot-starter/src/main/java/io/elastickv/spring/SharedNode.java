@@ -36,9 +36,11 @@ final class SharedNode {
      * Starts a node. If a node in this JVM already uses the data directory, returns that running node for sharing. The
      * running node is found by {@code identity}, which is derived from the properties.
      *
-     * <p>Starting is always tried first, because equal identities do not prove that two contexts want the same node. A
-     * customizer may have changed the directory and the port. If several running nodes have the identity, this method
-     * cannot tell which node uses the directory, and throws an exception.
+     * <p>This method always tries to start a new node first, even if a running node has the same identity. The identity
+     * covers only the properties, and a customizer may have given the new node another directory and port.
+     *
+     * <p>If the directory is in use and several running nodes have the identity, this method throws an exception. It
+     * cannot tell which of those nodes uses the directory.
      */
     static synchronized SharedNode acquire(Object identity, Elastickv builder) {
         try {

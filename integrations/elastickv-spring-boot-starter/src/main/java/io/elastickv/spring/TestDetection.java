@@ -47,8 +47,13 @@ final class TestDetection {
     }
 
     /**
-     * Returns whether a test would use the application's production node. That is the case if the data directory comes
-     * from the main configuration and the test configures no cluster of its own.
+     * Returns whether a test would start the node that is configured for production. The result is true if both of
+     * these conditions hold:
+     *
+     * <ul>
+     *   <li>The data directory is set in the application's main configuration.
+     *   <li>The test itself sets none of the properties {@code seeds}, {@code join} and {@code dns}.
+     * </ul>
      */
     static boolean inheritsNode(Environment environment) {
         return isInherited(environment, "elastickv.data-directory")
@@ -58,7 +63,10 @@ final class TestDetection {
                         .allMatch(property -> isInherited(environment, property));
     }
 
-    /** Returns whether the property is set, and comes from a configuration file that is shipped to production. */
+    /**
+     * Returns whether the property is set by the application's main configuration, which is also used in production.
+     * Returns false if the property is unset or is set by the test.
+     */
     static boolean isInherited(Environment environment, String name) {
         return find(environment, name)
                 .filter(property -> isInherited(environment, property))

@@ -24,7 +24,10 @@ final class PageHtml {
             + "; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'"
             + "; require-trusted-types-for 'script'; trusted-types 'none'";
 
-    /** The policy is part of the document, because an Actuator endpoint cannot set response headers. */
+    /**
+     * The HTML document. The document itself contains the Content-Security-Policy, because an Actuator endpoint cannot
+     * send the policy as a response header.
+     */
     static final String HTML = Assets.read(PageHtml.class, "status.html")
             .replace("/*POLICY*/", POLICY)
             .replace("/*STYLE*/", STYLE)

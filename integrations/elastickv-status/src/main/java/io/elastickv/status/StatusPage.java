@@ -110,9 +110,10 @@ public final class StatusPage {
     }
 
     /**
-     * Runs a query that older releases do not support, and corrects a misleading error message. A node that has never
-     * reached the cluster does not know the cluster's version. On such a node, the query's own message would wrongly
-     * ask for an upgrade.
+     * Runs a query that needs a recent cluster version.
+     *
+     * <p>A node that has not reached the cluster yet does not know the cluster's version. On such a node, the query
+     * fails with a message that wrongly asks for an upgrade. This method replaces that message with the real cause.
      */
     private <T> T explainIfNotJoined(Supplier<T> query) {
         try {

@@ -48,7 +48,10 @@ final class StatusPageBrowserIT {
     private static final Bytes HOT_KEY = Bytes.utf8("</script><b>offer</b>");
     private static final int HOT_BAND = KeySlot.of(HOT_KEY) / 128;
 
-    /** The green component of a band without traffic in the light color scheme. Hotter bands are darker. */
+    /**
+     * The green value (of RGB) of a heat map row without traffic, in the light color scheme. More traffic makes a row
+     * darker.
+     */
     private static final int COLD = 0xf8;
 
     private static final int NOT_PAINTED = -1;
@@ -132,8 +135,8 @@ final class StatusPageBrowserIT {
         // Use a long lease, so that the lock's holder and waiter do not expire if the machine stalls.
         cluster.node(1).coordination().withLease(LEASE).lock(LOCK).lock();
         FencedLock contended = cluster.node(2).coordination().withLease(LEASE).lock(LOCK);
-        // The request fails when its node is stopped. If the task were started with execute, Awaitility would report
-        // the uncaught exception as a test failure.
+        // This lock() call throws when the test stops its node. Use submit(), which keeps the exception in the future.
+        // With execute(), the exception would be uncaught, and Awaitility would fail the test.
         Future<?> unused = threads.submit(contended::lock);
     }
 

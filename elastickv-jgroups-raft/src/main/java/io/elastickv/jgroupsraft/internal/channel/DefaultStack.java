@@ -64,9 +64,9 @@ final class DefaultStack extends OwnedStack {
         // node's view yet.
         multicasts.useMcastXmit(false).setXmitInterval(200).logDiscardMessages(false);
         UNICAST3 unicasts = new UNICAST3();
-        // Acknowledge often, so that the sender can free its copies of sent messages early. Also close the connection
-        // to a departed member soon, before the transport forgets the member's address. Otherwise, each retransmission
-        // to that member would log a warning.
+        // Frequent acknowledgements let the sender free its copies of sent messages early. The short close timeout ends
+        // the retransmissions to a departed member before the transport forgets that member's address. Each
+        // retransmission to a forgotten address would log a warning.
         unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
         GMS membership = new QuietGms()

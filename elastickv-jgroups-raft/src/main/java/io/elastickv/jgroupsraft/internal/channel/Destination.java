@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * <p>Normally, a dedicated writer thread opens the connection and writes the queued messages. If the queue is full or
  * the connection fails, messages are dropped, and JGroups' reliability protocols send them again.
  *
- * <p>The sender thread of a {@link PeerLink} bypasses the writer thread and writes directly when the queue is empty. A
- * direct write can block, which is acceptable because that sender thread serves only this one peer.
+ * <p>If the queue is empty, the thread of a {@link PeerLink} writes its message to the connection itself, without the
+ * writer thread. This write can block. Other peers are not delayed, because each peer has its own {@code PeerLink}
+ * thread.
  */
 final class Destination {
     private static final Logger LOG = LoggerFactory.getLogger(Destination.class);

@@ -121,7 +121,8 @@ final class ForkStack implements BaseStack {
             main.removeChannelListener(attached.listener);
             try {
                 attached.stack.stopStack(clusterName);
-                // The stack's own destroy() does nothing while a ForkChannel of the application refers to the stack.
+                // Destroy each protocol directly. Calling destroy() on the stack would do nothing if the application
+                // still has a ForkChannel that uses the stack.
                 attached.stack.getProtocols().forEach(Protocol::destroy);
             } finally {
                 attached.fork.remove(clusterName);

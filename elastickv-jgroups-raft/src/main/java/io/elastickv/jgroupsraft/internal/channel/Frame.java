@@ -45,8 +45,8 @@ record Frame(
         /** Asks the receiver to answer with any frame. */
         HELLO,
         /**
-         * A frame that carries Raft messages and RPCs. If its body is empty, the frame serves only as an answer or an
-         * acknowledgement.
+         * Carries Raft messages and RPCs. A frame with an empty body only answers a {@link #HELLO} or acknowledges
+         * received bytes.
          */
         DATA,
         /** Announces that the sender has stopped. */

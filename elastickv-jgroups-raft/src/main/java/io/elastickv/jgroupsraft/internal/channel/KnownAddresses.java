@@ -8,9 +8,11 @@ import java.util.concurrent.TimeUnit;
 import org.jgroups.PhysicalAddress;
 
 /**
- * The addresses of current and past members. After a network partition, the two sides use these addresses to find each
- * other, in case the seed list is incomplete. Most past members never return. Each search therefore contacts only one
- * of the addresses that have been silent for a long time. Thread-safe.
+ * The addresses of current and past members. After a network partition, the nodes search for each other at these
+ * addresses, because the seed list may be incomplete. Thread-safe.
+ *
+ * <p>A search contacts every address that was heard from in the last minute. Of the remaining addresses, a search
+ * contacts only one, because most past members never return.
  */
 final class KnownAddresses {
     static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);

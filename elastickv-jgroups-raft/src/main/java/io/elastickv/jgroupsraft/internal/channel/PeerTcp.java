@@ -71,7 +71,8 @@ public final class PeerTcp extends BasicTCP {
         bundler_type = "no-bundler"; // Frames are already bundles.
         message_processing_policy = null; // A name would replace the following policy.
         msg_processing_policy = new FramesOnReaderThread();
-        // A restarted node has a new logical address but the same port, so forget old logical addresses soon.
+        // JGroups caches the host and port of each logical address (its ID for a node). Every restart gives a node a
+        // new logical address on the same port, so let outdated cache entries expire soon.
         logical_addr_cache_expiration = 10_000;
         logical_addr_cache_reaper_interval = 10_000;
         setThreadFactory(threads);

@@ -152,8 +152,10 @@ public final class RaftChannel implements AutoCloseable {
     }
 
     /**
-     * Returns whether all other nodes in the JGroups view satisfy a condition. While another running node has the same
-     * name as this node, the result is always false, because this node may then be unable to see the view.
+     * Returns whether all other nodes in the JGroups view satisfy a condition.
+     *
+     * <p>Returns false if another running node has this node's name. In that case, this node may not see all nodes of
+     * the view, so the condition cannot be checked.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
         Peers peers = links.peers();

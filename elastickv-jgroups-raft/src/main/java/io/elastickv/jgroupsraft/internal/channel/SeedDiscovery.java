@@ -184,8 +184,8 @@ public final class SeedDiscovery extends Discovery {
             heard.add(answer.getPhysicalAddr());
             viewExists |= answer.isServer();
         }
-        // End the search early only if none of the answering nodes belongs to a JGroups view yet. If a view exists,
-        // JGroups itself ends the search when it learns of the view's coordinator.
+        // If no node has formed a JGroups view yet, end the search once every seed has answered or is unreachable. If a
+        // view exists, keep searching: JGroups ends the search when it finds the view's coordinator.
         if (lookedUp
                 && !viewExists
                 && seeds.stream().allMatch(seed -> heard.contains(seed) || unreachable.test(seed))) {
@@ -197,9 +197,10 @@ public final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Handles a discovery response, which can name members other than its sender. If this node is still joining, it
-     * also contacts those members to make its address known. The members need the address to answer this node's join
-     * request and messages.
+     * Handles a discovery response. A response can list other members besides its sender.
+     *
+     * <p>While this node is joining, it contacts the listed members so that they learn its address. Without the
+     * address, those members could not answer this node's join request or its other messages.
      */
     @Override
     protected void handleDiscoveryResponse(PingData data, Address sender) {
@@ -214,10 +215,10 @@ public final class SeedDiscovery extends Discovery {
             }
         }
         if (data != null && !data.getAddress().equals(sender) && is_server && !isForeignCoordinator(data)) {
-            // This entry describes a member other than the sender, so store the entry but do not pass it up the stack.
-            // The MERGE3 protocol sends a message for each entry that is passed up, and every response lists all
-            // members. The traffic would therefore grow with the cube of the cluster's size. The described member sends
-            // its own response anyway.
+            // The response lists another member besides its sender. Cache that member's address, but do not pass the
+            // entry up the stack. The listed member sends its own response anyway. JGroups' MERGE3 protocol sends one
+            // message for each entry that is passed up. With n members, n searches would each get n responses with n
+            // entries, so the traffic would grow with the cube of n.
             addDiscoveryResponseToCaches(data.getAddress(), data.getLogicalName(), data.getPhysicalAddr());
             if (!known.contains(data.getPhysicalAddr())) {
                 remember(data.getPhysicalAddr());

@@ -70,8 +70,8 @@ public final class StoreLinks extends Protocol {
     }
 
     /**
-     * The state that this node keeps about one run of a peer, that is, until the peer restarts. The state is kept when
-     * the link to the peer is closed and replaced.
+     * The state that this node keeps for a peer until the peer restarts. The state survives when a new link to the peer
+     * replaces a closed link.
      */
     private static final class Incarnation {
         final ItemReader reader = new ItemReader(Item.MAX_BYTES);
@@ -194,9 +194,11 @@ public final class StoreLinks extends Protocol {
     }
 
     /**
-     * Sets this protocol's address to the channel's address, and sets the address of all protocols above to the node's
-     * raft address. JGroups assigns addresses from the top of the stack downwards. It has therefore already visited the
-     * protocols above, and does not overwrite the raft address.
+     * Sets the addresses of the protocols. This protocol gets the channel's address, and all protocols above get the
+     * node's raft address.
+     *
+     * <p>JGroups calls {@code setAddress} on each protocol, from the top of the stack downwards. The protocols above
+     * have therefore already had their call, and JGroups will not overwrite the raft address.
      */
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.
@@ -257,8 +259,8 @@ public final class StoreLinks extends Protocol {
     /**
      * Handles a view of the channel.
      *
-     * @param greetAll true to greet all members of the view, and false to greet only the new members. Greeting all is
-     *     needed if other members may have dropped this node from their views, although this node never dropped them.
+     * @param greetAll whether to send a greeting to all members of the view, instead of only to new members. Pass true
+     *     if other members may have dropped this node from their views without this node noticing.
      */
     void channelViewChanged(List<Address> view, boolean greetAll) {
         List<Address> strangers = new ArrayList<>(view);
@@ -278,7 +280,10 @@ public final class StoreLinks extends Protocol {
         strangers.forEach(member -> signal(member, Frame.Kind.HELLO));
     }
 
-    /** Handles the first view of a channel that was already connected, unless a newer view has arrived meanwhile. */
+    /**
+     * Handles the view that an already connected channel had when this node attached to the channel. Does nothing if
+     * JGroups has delivered a newer view in the meantime.
+     */
     void joinChannel(List<Address> view) {
         synchronized (lock) {
             if (channelView.isEmpty()) {

@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
 /**
  * Decides whether a node with an empty data directory may take part in founding a new cluster. Thread-safe.
  *
- * <p>The Raft protocol already requires that all founding members are empty, but that check misses one case. Suppose
- * that members were added later, and that all founding members then lost their directories. The founding members would
- * start a new, empty cluster, although the later members still have the data.
+ * <p>The Raft protocol founds a cluster only if all founding members have empty logs. That check is not enough. Suppose
+ * that A founded a cluster, B was added later, and A then lost its directory. A would found a new, empty cluster,
+ * although B still has the data. This class therefore also checks the other running nodes.
  */
 final class FoundingRule implements BooleanSupplier {
 
@@ -56,9 +56,15 @@ final class FoundingRule implements BooleanSupplier {
     }
 
     /**
-     * Returns whether this node may found a new cluster although the peer is running. The result is false if the peer
-     * has data of an existing cluster. It is also false if the peer could found a different cluster at the same time,
-     * or if the peer's status is not known yet.
+     * Returns whether this node may found a new cluster while the given peer is running. The result is false in three
+     * cases:
+     *
+     * <ul>
+     *   <li>The peer's status is not known yet.
+     *   <li>The peer has data of an existing cluster.
+     *   <li>The peer is a founding member according to a different list of founders, and so could found a second
+     *       cluster.
+     * </ul>
      */
     private boolean permitsFounding(String peer) {
         PeerStatus status = roster.status(peer);

@@ -342,7 +342,8 @@ public final class JGroupsRaftNode extends AbstractNode {
                 () -> leave(serving),
                 () -> router.shutDown("the node is closed"),
                 () -> withStorage(local -> local.shard.stop()),
-                // Closing the channel stops the protocol, which must not write to the log or the state afterwards.
+                // Closing the channel also stops the Raft protocol. From then on, the protocol must not write to the
+                // log or the state, which the later steps close.
                 channel,
                 threads,
                 loop,

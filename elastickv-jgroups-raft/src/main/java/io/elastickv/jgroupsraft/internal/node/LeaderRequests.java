@@ -72,8 +72,8 @@ final class LeaderRequests {
         List<ReplicaInfo> replicas = new ArrayList<>();
         replicas.add(new ReplicaInfo(self, true, true, raft.lastAppended(), commit, Duration.ZERO));
         for (FollowerProgress peer : raft.followers()) {
-            // A member that has lost its data directory still counts toward the size of the Raft group, although it has
-            // no data.
+            // List a member even if it has lost its data directory, because the member still counts toward the size of
+            // the Raft group. Report 0 as its log index.
             boolean member = roster.members().contains(peer.name());
             if (member || peer.voter() || roster.isUp(peer.name())) {
                 replicas.add(new ReplicaInfo(
@@ -156,10 +156,12 @@ final class LeaderRequests {
      *
      * <ul>
      *   <li>The node that is being added has stopped.
-     *   <li>{@code next} is a removal, which should not wait for a slow node to catch up.
+     *   <li>The change {@code next} removes a member. A removal should not have to wait until a slow new node has
+     *       caught up.
      * </ul>
      *
-     * <p>Cancelling an addition is harmless, because a caller that still wants the addition repeats its request.
+     * <p>Cancelling the addition of a member is harmless. A client that still wants to add the member sends its request
+     * again.
      */
     private void withdrawAdditionFor(Change next) {
         if (started != null && started.add() && (!next.add() || !isActive(started.node()))) {

@@ -83,8 +83,9 @@ final class Roster {
         this.fullNodes = fullNodes;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
-            // Reply with this node's status only to the first status after the sender has entered the JGroups view. If
-            // the sender is not in the view yet, it gets this node's status when it enters.
+            // A node that has just entered the JGroups view needs this node's status. The reply to that node's first
+            // status message therefore contains this node's status, and later replies are empty. A sender that is not
+            // in the view yet gets this node's status when it enters the view.
             boolean first = received(from, status);
             responder.reply(first ? own().encode() : new byte[0]);
         });

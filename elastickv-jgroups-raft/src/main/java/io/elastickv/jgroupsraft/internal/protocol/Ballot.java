@@ -61,8 +61,10 @@ final class Ballot {
     }
 
     /**
-     * Returns the winner, or null if no candidate has enough votes yet. If several candidates could win, the node that
-     * coordinates the election prefers itself. The votes that it has just received prove that it can reach the voters.
+     * Returns the winner, or null if no candidate has enough votes yet.
+     *
+     * <p>If several candidates could win, the election's coordinator prefers itself. A leader must be able to reach the
+     * voters, and the votes that the coordinator has received prove that the coordinator can.
      */
     @Nullable
     Elected winner(boolean mayFound) {
@@ -136,8 +138,9 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
-        // Any voter with log entries counts as belonging to another cluster unless its cluster ID matches. This
-        // includes a voter that has lost its checkpoints and therefore no longer knows its cluster ID.
+        // A voter belongs to another cluster if it has log entries and its cluster ID differs from the new cluster's
+        // ID. A voter that has log entries but has lost its checkpoints no longer knows its cluster ID. Such a voter
+        // also counts as belonging to another cluster.
         boolean otherCluster = voters.values().stream()
                 .map(Voter::vote)
                 .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());

@@ -167,7 +167,10 @@ final class Consensus {
         now += Math.max(0, Math.min(elapsedNanos, timing.maxStepNanos()));
     }
 
-    /** Runs the timers, and completes the work that the messages and calls of this step have started. */
+    /**
+     * Ends a step, in which the protocol has handled a batch of messages and calls. This method runs the timers, sends
+     * the resulting messages, syncs the log and delivers the committed entries.
+     */
     void finishStep() {
         following.checkLeader();
         voting.tick();
@@ -260,16 +263,17 @@ final class Consensus {
     }
 
     /**
-     * Returns whether to handle a message from the sender. Senders in the JGroups view are always accepted. For any
-     * other sender, the result depends on the size of the view.
+     * Returns whether this node should handle a message from the sender. A sender in the JGroups view is always
+     * accepted. A sender outside the view is accepted only if the view is too small to hold a majority of the Raft
+     * group.
      *
-     * <p>If the JGroups view has enough members for a majority, a sender outside the view is ignored. The sender might
-     * be a leader that has not noticed its exclusion from the view. This node would otherwise keep following that
-     * leader, although it cannot send the leader any requests.
+     * <p>A node whose JGroups view can hold a majority ignores senders outside the view. Such a sender might be a
+     * leader that has not noticed its removal from the view. The node must not keep following that leader, because the
+     * node cannot send requests outside its view.
      *
-     * <p>If the JGroups view is too small for a majority, a sender outside the view is accepted and added to this
-     * node's copy of the view. Waiting for JGroups would not help, because two views cannot merge while their
-     * coordinators are cut off from each other.
+     * <p>A node whose JGroups view is too small for a majority adds each new sender to its own copy of the view. The
+     * node cannot rely on JGroups to add the sender. JGroups merges two views only if the coordinators of both views
+     * can reach each other.
      */
     private boolean admit(Address sender) {
         if (view.contains(sender) || view.isEmpty()) {

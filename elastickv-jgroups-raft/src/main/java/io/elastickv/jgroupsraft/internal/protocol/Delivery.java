@@ -75,7 +75,10 @@ final class Delivery {
         paused = true;
     }
 
-    /** Continues after {@code index}. A snapshot may have replaced the entries up to that index. */
+    /**
+     * Resumes the paused delivery of entries. After a snapshot has been installed, pass the snapshot's last log index,
+     * so that delivery skips the entries that the snapshot covers.
+     */
     void resumeAfter(long index) {
         paused = false;
         if (index > delivered) {
@@ -103,7 +106,8 @@ final class Delivery {
     }
 
     private boolean hasRoom() {
-        // Setting the flag before reading the progress ensures that a concurrent call of applied() is not missed.
+        // Set waitsForState before reading "applied". If another thread calls applied() concurrently, either this
+        // thread sees the new index, or the other thread sees the flag.
         waitsForState = true;
         unapplied.release(applied);
         boolean full = unapplied.isFull();

@@ -85,9 +85,11 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     }
 
     /**
-     * Returns the node to which this node has sent its vote in the current term. That node is the election's
-     * coordinator, which picks the leader. Returns null if this node has not voted in this term, or has restarted since
-     * it voted.
+     * Returns the node that coordinates the election in which this node has voted in the current term. In this
+     * protocol, votes go to the coordinator, which then picks the leader.
+     *
+     * <p>Returns null if this node has not voted in the current term. Also returns null if this node has restarted
+     * since its vote.
      */
     @Override
     public @Nullable Address votedFor() {
@@ -230,8 +232,8 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     protected void createCommitTable() {}
 
     /**
-     * Changes the role that jgroups-raft reports for this node. A node that has a member's name but a different data
-     * directory than that member is reported as a learner.
+     * Changes the role that jgroups-raft reports for this node. A follower that may not vote is reported as a learner.
+     * An example is a member that has returned with a new data directory.
      */
     @Override
     protected RAFT changeRole(Role role) {

@@ -85,8 +85,9 @@ final class MemberChanges {
     }
 
     /**
-     * Returns whether the next member change may start. It may start once the newest log entry that lists the members
-     * is committed. The first entry of each term lists the members too, so the check also covers that entry.
+     * Returns whether the next member change may start, which requires the newest member list in the log to be
+     * committed. A new leader writes the member list as the first entry of its term. No change therefore starts before
+     * that entry is committed.
      */
     private boolean mayChange() {
         return log.membersIndex() <= node.commitIndex();
@@ -157,8 +158,9 @@ final class MemberChanges {
     }
 
     /**
-     * Returns whether the member with this data directory has stopped responding. Only then may another directory take
-     * its place. The check keeps a second process with the same raft ID from displacing a running member.
+     * Returns whether the member {@code holder} has stopped responding. Until then, no node with the same raft ID and
+     * another data directory may take over the member's vote. A second process with the same raft ID therefore cannot
+     * displace a running member.
      */
     private boolean isGone(Identity holder) {
         return !holder.equals(node.self)

@@ -50,7 +50,10 @@ public record Members(long clusterId, SortedMap<String, Long> seats) {
         return new Members(0, seats);
     }
 
-    /** Returns the members of a new cluster. The same directories always get the same cluster ID. */
+    /**
+     * Returns the members of a new cluster. The cluster ID is a hash of the IDs of the members' data directories, so
+     * the same directories always yield the same cluster ID.
+     */
     static Members founded(SortedMap<String, Long> seats) {
         long id = 0;
         for (long storageId : seats.values()) {

@@ -67,8 +67,8 @@ final class Peer {
     }
 
     /**
-     * Returns whether the node is a voter and has also stored the log entry that made it a voter. The two can differ,
-     * because the leader counts a new voter as soon as the leader has appended that entry.
+     * Returns whether the node is a voter and has also stored the log entry that made it a voter. The leader treats the
+     * node as a voter as soon as that entry is in the leader's log. The node itself receives the entry only later.
      */
     boolean isSeated() {
         return identity != null

@@ -48,8 +48,9 @@ final class RaftLog {
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal() && read(1).length() > 0) {
-            // Index 1 can hold either the real first entry or an empty placeholder that compaction has left. The real
-            // first entry is recognized by its content, which is the list of founding members.
+            // A log that starts at index 1 may be uncompacted, or may have been compacted up to index 1. Compaction
+            // leaves an empty placeholder at that index. This entry is not empty: it lists the founding members, so the
+            // log is uncompacted.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());

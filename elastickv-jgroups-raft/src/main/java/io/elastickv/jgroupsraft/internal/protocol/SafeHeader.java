@@ -17,8 +17,10 @@ import org.jgroups.util.Bits;
 public final class SafeHeader extends RaftHeader {
 
     /**
-     * The number that identifies this header class to JGroups (its magic number). If a message also has a header of
-     * jgroups-raft, this header is stored in the message under the same number.
+     * The number that identifies this header class to JGroups (its magic number).
+     *
+     * <p>The number is also the key under which a message stores this header, if the message has a jgroups-raft header
+     * too.
      */
     public static final short ID = 2090;
 

@@ -107,8 +107,9 @@ final class Snapshots {
             checkpointIndex = covered;
             node.raft.countSnapshot();
         }
-        // Do not compact the log while a snapshot is being installed. The snapshot may end exactly at the index that
-        // was requested, and the log must not have been compacted beyond that index.
+        // Do not compact the log while a snapshot is being installed. This node has asked for a snapshot that reaches a
+        // certain index, and the snapshot may end exactly there. Compacting beyond that index would leave a gap between
+        // the snapshot and the log.
         if (!installing) {
             log.compact(ignoreFollowers ? covered : Math.min(covered, neededAfter()));
         }

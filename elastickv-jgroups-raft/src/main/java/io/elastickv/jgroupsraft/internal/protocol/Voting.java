@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * in one term, even after a restart.
  *
  * <p>The coordinator of an election names at most one leader per term. The named node accepts the leadership only if it
- * still remembers that it voted in this election.
+ * has voted in this election and has not restarted since.
  *
  * <p>Any member that knows no leader may coordinate an election. Members wait before they start, and the wait grows
  * with a member's position in the JGroups view. Each election begins with a non-binding pre-vote. A node that cannot
@@ -138,8 +138,8 @@ final class Voting {
     }
 
     /**
-     * Withdraws this node from the running election. The vote that this node has already sent also offered it as a
-     * candidate. After this call, the node refuses the leadership if the coordinator names it.
+     * Makes this node refuse the leadership in the running election. A node that votes also offers to lead, so the
+     * election's coordinator may still name this node as the leader.
      */
     void withdrawCandidacy() {
         mayAccept = false;
@@ -188,8 +188,8 @@ final class Voting {
                 node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
         if (node.now() >= givesWayUntil) {
-            // This node has stopped giving way to other nodes that coordinate an election. To avoid repeated split
-            // votes, it adds a random delay instead, as in standard Raft.
+            // At first, a node lets other nodes coordinate the election, to avoid split votes. For this node, that
+            // period is over. Avoid repeated split votes with a random delay instead, as standard Raft does.
             nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
         }
     }
@@ -205,9 +205,9 @@ final class Voting {
     }
 
     private void count(Ballot ballot) {
-        // Found a new cluster only if all nodes in the JGroups view have answered, or if the view has been stable for
-        // an election timeout. A node that has not answered may belong to an existing cluster, whose leader will soon
-        // contact this node.
+        // Do not found a new cluster too early. A node that has not voted yet may belong to an existing cluster, whose
+        // leader will soon contact this node. Wait until all nodes in the JGroups view have voted, or until the view
+        // has been stable for an election timeout.
         boolean mayFound = ballot.hasVotesOf(node.view()) || node.now() - viewChangedAt > node.timing.electionNanos();
         Elected winner = ballot.winner(mayFound);
         if (winner == null) {
@@ -227,9 +227,9 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        // A learner may also offer to lead. After an interrupted member change, a learner may be the only node that can
-        // win. Such a learner commits the first entry of its term, and then hands the leadership over. If a voting
-        // member can win, the coordinator always prefers that member.
+        // Even a learner offers to lead, because it may be the only node that can win after an interrupted member
+        // change. The election's coordinator picks a learner only if no voting member can win. An elected learner
+        // commits the first entry of its term, and then hands the leadership over.
         boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }

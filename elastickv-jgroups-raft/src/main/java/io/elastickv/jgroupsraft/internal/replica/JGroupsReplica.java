@@ -301,8 +301,8 @@ public final class JGroupsReplica implements CheckpointedReplica {
         published.update(next, raft().commitIndex());
         if (next.leading() != previous.leading() || next.term() != previous.term()) {
             freeze.breakUp("the leadership changed");
-            // Refuse the commands that are still waiting to be proposed. They were checked against the locks of the
-            // previous leadership, and the new term's lock table does not know them.
+            // Refuse the commands that have not been proposed yet. These commands were checked against the lock table
+            // of the old term, and the lock table of the new term has no record of them.
             proposals.refuseWaiting(Refusal.NOT_LEADER, next.leader());
         }
     }
@@ -372,8 +372,9 @@ public final class JGroupsReplica implements CheckpointedReplica {
         }
         recovery.applied(applier.index());
         reads.serve(applier.index());
-        // The leader's state is complete only when two conditions hold. The leader must have applied an entry of its
-        // own term, and every batch of commands that it has proposed must have ended.
+        // A caller that has paused new proposals waits until the leader's state is complete. The state can be complete
+        // only after the leader has applied an entry of its own term. In addition, all batches that the leader has
+        // proposed must have ended.
         if (applier.term() == raftStatus.term() && !proposals.hasSubmitted()) {
             freeze.settle(nowNanos, applier.receivedIndex(), applier.index(), raftStatus.term());
         }

@@ -52,7 +52,10 @@ final class LogSnapshots implements GroupSnapshots {
         return new Snapshot(logIndex, manifest.term(), manifest.totalBytes(), manifest.keys());
     }
 
-    /** Forgets the checkpoints before {@code logIndex}, which no longer delay the compaction of the log. */
+    /**
+     * Records that the log has been compacted up to {@code logIndex}. This method forgets the log indexes of all older
+     * checkpoints, so those checkpoints no longer delay a compaction.
+     */
     void compacted(long logIndex) {
         logIndexes.values().removeIf(index -> index < logIndex);
     }
@@ -98,8 +101,9 @@ final class LogSnapshots implements GroupSnapshots {
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
-        // The snapshot files are selected by command index, but leastIndex is a log index. The matching command index
-        // is unknown, so ask for a lower bound of it.
+        // leastIndex counts log entries, but snapshots are requested by command index, which counts the commands in
+        // those entries. The exact command index is unknown here, so request a lower bound. locate() then rejects a
+        // snapshot that ends before leastIndex.
         long leastCommandIndex = Math.max(leastIndex, Math.max(machine.appliedIndex(), rejectedCommandIndex) + 1);
         files.fetch(node, leastCommandIndex, new FetchCallback() {
             @Override

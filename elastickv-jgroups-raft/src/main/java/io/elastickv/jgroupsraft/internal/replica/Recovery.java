@@ -54,8 +54,8 @@ final class Recovery {
             } catch (IOException | RuntimeException e) {
                 Optional<String> advice = FileErrors.advice(e);
                 if (advice.isPresent()) {
-                    // The error lies with the environment, and the checkpoint itself is not damaged. Fail the start
-                    // instead of continuing as if the replica had lost its state.
+                    // The read failed because of a problem on this machine, not because the checkpoint is damaged. Fail
+                    // the start, because skipping the checkpoint would treat intact data as lost.
                     throw new IllegalStateException(
                             "a checkpoint cannot be read: " + e.getMessage() + ". " + advice.get() + ".", e);
                 }

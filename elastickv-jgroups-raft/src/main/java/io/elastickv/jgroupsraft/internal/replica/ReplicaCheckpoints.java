@@ -120,8 +120,8 @@ final class ReplicaCheckpoints {
      * checkpoints are kept, together with all log entries since the oldest of them. If the newest checkpoint is
      * damaged, the replica can then recover from an older checkpoint.
      *
-     * @param newestSuffices whether the log may be compacted up to the newest checkpoint although that checkpoint has
-     *     not been verified
+     * @param newestSuffices true to allow compaction up to the newest checkpoint even before that checkpoint has been
+     *     verified
      */
     long compactionIndex(boolean newestSuffices) {
         List<Snapshot> kept = checkpoints.kept();

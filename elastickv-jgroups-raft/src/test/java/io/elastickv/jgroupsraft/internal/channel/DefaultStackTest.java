@@ -120,8 +120,9 @@ class DefaultStackTest {
         awaitTogether(a, b, c);
 
         firstIsCutOff.set(true);
-        // Node a is cut off, so these requests use up its limit on unacknowledged bytes. After the partition ends,
-        // their replies must not be mistaken for replies to later requests.
+        // Node a is cut off, so nobody acknowledges these two requests, and they fill a's limit on unacknowledged
+        // bytes. When the partition ends, node a must not take late replies to these requests for replies to newer
+        // requests.
         CompletableFuture<Object> small = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[] {9});
         CompletableFuture<Object> large = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[8 << 20]);
         awaitTogether(b, c);
@@ -172,8 +173,9 @@ class DefaultStackTest {
         Endpoint a = start("a", 0);
         Endpoint first = start("b", 1);
         awaitTogether(a, first);
-        // Make the second node join the existing JGroups view. If it created its own view, the later merge could put
-        // the second node before the first node.
+        // Start a second node named "b", which must come after the first "b" in the JGroups view. Joining the existing
+        // view guarantees that order. If the second "b" formed its own view, the merge of the two views could reverse
+        // the order.
         Endpoint second = start(new Endpoint("b", network(ports.get(2), ports)).joiningPatiently());
 
         eventually()

@@ -51,8 +51,8 @@ class IdleTrafficTest {
 
         Endpoint.eventually().until(() -> searches() - searchesBefore >= 3 * NODES);
 
-        // In each search, four members get a request and send a response. The searching node and each of these members
-        // then tell each other their JGroups views.
+        // A search should cost about 16 messages. The searching node exchanges four messages with each of four members:
+        // a request, a response, and one JGroups view in each direction.
         double perSearch = (double) (messages() - messagesBefore) / (searches() - searchesBefore);
         assertThat(perSearch).isBetween(1.0, 24.0);
     }

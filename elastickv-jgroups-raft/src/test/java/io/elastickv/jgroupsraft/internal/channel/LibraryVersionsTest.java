@@ -85,7 +85,8 @@ class LibraryVersionsTest {
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .toArray(URL[]::new);
         try (URLClassLoader loader = new URLClassLoader(withoutJGroups, ClassLoader.getPlatformClassLoader())) {
-            // A method handle, unlike reflection, does not resolve the signatures of the class's other methods.
+            // Call members() through a method handle. Reflection would also load the parameter types of the class's
+            // other methods, and this class loader lacks the JGroups types.
             Class<?> engine = loader.loadClass(JGroupsRaft.class.getName());
             MethodHandle members = MethodHandles.publicLookup()
                     .findStatic(engine, "members", MethodType.methodType(engine, String[].class));

@@ -95,8 +95,8 @@ class LivenessTest {
 
     @Test
     void votesThatTakeLongerThanTheVoteTimeoutElectALeader() {
-        // Shorten the vote timeout relative to the election timeout. The same ratio occurs in practice with the default
-        // vote timeout and an election timeout of ten seconds.
+        // Make the vote timeout much shorter than the election timeout. Users get the same ratio if they raise the
+        // election timeout to ten seconds and keep the default vote timeout.
         group.nodes.forEach(node -> node.election.voteTimeout(60));
         group.filter = (from, to, body) -> to == b;
         group.write("x");
@@ -120,8 +120,8 @@ class LivenessTest {
         group.filter = (from, to, body) -> false;
         group.runUntil(() -> !installing.installations.isEmpty());
 
-        // The next leader still has the entries that the node lacks. The node therefore catches up from the log while
-        // its snapshot transfer is still running.
+        // Make b the leader. Node b has not compacted its log, so c catches up from b's log while c is still installing
+        // the snapshot.
         group.finish(a.raft.transferLeadership("b")).join();
         group.runUntil(() -> installing.raft.lastAppended() == b.raft.lastAppended());
         installing.election.startVotingThread();

@@ -58,13 +58,16 @@ final class StockDisk implements TestDisk {
     }
 
     /**
-     * Simulates a power cut. If the last write of entries was not synced, all entries are discarded. This simple model
-     * is valid only if either all writes are synced or none is, so a test must not change the log's fsync setting.
+     * Simulates a power cut. If the last write of log entries was not synced, this method discards the whole log.
+     *
+     * <p>Discarding the whole log is realistic only if no earlier write was synced either. A test must therefore not
+     * change the log's fsync setting.
      */
     @Override
     public void cutPower() throws Exception {
         boolean losesEntries = hasUnsyncedWrites("logEntryStorage");
-        // The vote is the only part of the metadata that is written through the file storage.
+        // Of the log's metadata, only the vote is written through "metadataStorage". An unsynced write there therefore
+        // loses only the vote.
         if (hasUnsyncedWrites("metadataStorage")) {
             log.votedFor(null);
         }

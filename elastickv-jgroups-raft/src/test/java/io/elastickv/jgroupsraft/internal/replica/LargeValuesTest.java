@@ -26,7 +26,8 @@ class LargeValuesTest {
             Bytes value = Bytes.copyOf(bytes);
             Bytes key = Bytes.utf8("large");
 
-            // The comparison sends both values, which makes a command just below the limit of 31 MiB.
+            // compareAndSet sends the previous value (almost 15 MiB) and the new value (16 MiB) in one command. That
+            // command is just below the limit of 31 MiB.
             Bytes previous = Bytes.copyOf(bytes, 1, (15 << 20) - 1024);
             KeyValueStore onFollower = cluster.store((cluster.awaitLeaderOf(0) + 1) % 3);
 

@@ -21,8 +21,8 @@ public final class Account {
     }
 
     /**
-     * Replaces the user's rules, provided that the user's open connections may keep their access. Returns true if the
-     * rules were replaced.
+     * Replaces the user's rules and returns true, unless the new rules require the user's open connections to be logged
+     * out.
      *
      * <p>A user's open connections must lose their access in two cases: the new rules disable the user, or they add a
      * password to a user that had none. In these cases, this method changes nothing and returns false. The caller must

@@ -105,8 +105,8 @@ public final class User {
     /**
      * Returns whether the user may run a command.
      *
-     * @param command the full name, such as {@code get} or {@code client|list}; the command must exist, because the
-     *     result is cached by name
+     * @param command the full name of an existing command, such as {@code get} or {@code client|list}. Do not pass
+     *     unknown names, because this method caches a result for every name.
      * @param categories supplies the command's categories, each with a leading {@code @}
      */
     public boolean mayRun(String command, Supplier<Set<String>> categories) {

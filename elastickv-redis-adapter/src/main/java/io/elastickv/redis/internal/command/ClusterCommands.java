@@ -16,9 +16,11 @@ final class ClusterCommands {
     private static final int BUS_PORT_DISTANCE = 10_000;
 
     /**
-     * The library name by which the adapter recognizes the Redis client Lettuce, which needs a special {@code CLUSTER
-     * NODES} reply. If Lettuce is configured to read from replicas, it fails when a master has no replica. The reply
-     * for Lettuce therefore lists nodes twice: the second entry has a different ID and presents the node as a replica.
+     * The library name with which the Redis client Lettuce identifies itself.
+     *
+     * <p>Lettuce gets a special {@code CLUSTER NODES} reply that lists nodes twice. The second entry has a different ID
+     * and presents the node as a replica. Without these entries, a Lettuce client that reads from replicas would fail
+     * on a master that has no replica.
      *
      * <p>Send the duplicate node entries only to the Lettuce client. Lettuce identifies nodes by ID, so it treats the
      * duplicates as additional nodes. Other clients identify nodes by address and must not see an address twice.

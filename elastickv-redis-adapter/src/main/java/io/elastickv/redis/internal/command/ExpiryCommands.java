@@ -147,8 +147,9 @@ final class ExpiryCommands {
                             overlay.expire(key, expiry, ExpiryCondition.IF_ANY, ExpiryCondition.IF_EARLIER)));
             return;
         }
-        // With the option GT (set only a later expiry), the option XX (only if the key has an expiry) needs no check of
-        // its own. A key without an expiry counts as expiring infinitely late, so GT already rejects it.
+        // XX means "only if the key has an expiry", and GT means "only if the new expiry is later". If both options are
+        // given, checking GT is enough. GT always fails for a key without an expiry, because no time is later than
+        // "never".
         ExpiryCondition condition = nx
                 ? ExpiryCondition.IF_NONE
                 : gt

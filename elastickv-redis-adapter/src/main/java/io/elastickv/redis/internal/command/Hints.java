@@ -36,7 +36,8 @@ final class Hints {
     /** Maps the old names that Redis still accepts to the current parameter names. */
     private static final Map<String, String> NEW_NAMES = new TreeMap<>();
 
-    // The initial values are the defaults of Redis 7.0, unless another value describes the adapter better.
+    // Most initial values are the defaults of Redis 7.0. A value differs where the Redis default would misdescribe the
+    // adapter.
     static {
         number("active-defrag-cycle-max", 25, 1, 99);
         number("active-defrag-cycle-min", 1, 1, 99);

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * overlay computes the store's time from that key's time to live, and uses this time. If they read no such key, the
  * overlay uses the adapter's clock.
  *
- * <p>Whichever clock the commands have used, the store has the last word on expiry. At the commit, the store decides
- * whether a written expiry time has already passed.
+ * <p>A written expiry time is finally judged by the store's clock. At the commit, the store decides whether that time
+ * has already passed, even if the commands used the adapter's clock.
  */
 final class Overlay {
 
@@ -88,8 +88,8 @@ final class Overlay {
     /**
      * Creates an overlay without writes.
      *
-     * @param source the transaction from which stored keys are read. Null makes all stored keys appear absent, which is
-     *     used in a trial run to find out whether the commands read anything.
+     * @param source the transaction from which stored keys are read, or null to treat all stored keys as absent. A
+     *     trial run passes null to find out whether the commands read any stored key.
      * @param expectedReads the keys that the commands are expected to read
      * @param adapterMillis the time of the adapter's clock
      */
@@ -100,8 +100,8 @@ final class Overlay {
     }
 
     /**
-     * Returns whether the transaction depends on stored data. The result is true if keys to read were announced in
-     * advance, or if a command has read a stored key.
+     * Returns whether the transaction depends on stored data. The result is true once a command has read a stored key.
+     * It is also true if the constructor's {@code expectedReads} was not empty.
      */
     boolean needsStoredKeys() {
         return !readKeys.isEmpty();

@@ -27,8 +27,8 @@ final class ScanCommands {
     private static final int DEFAULT_COUNT = 10;
 
     /**
-     * The base value of the limit on how many pages of keys one {@code SCAN} command reads from the store. The limit
-     * grows by one page for every {@link #PAGE} keys that the command's {@code COUNT} option requests.
+     * Limits the pages of keys that one {@code SCAN} command reads from the store. A command with the option
+     * {@code COUNT n} reads at most {@code MIN_PAGES + n / PAGE} pages.
      */
     private static final int MIN_PAGES = 64;
 

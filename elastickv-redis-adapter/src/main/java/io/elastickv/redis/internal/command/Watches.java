@@ -27,9 +27,9 @@ final class Watches {
     /**
      * The version and the expiry of a key at one moment, used to detect a change.
      *
-     * <p>The store can commit several transactions together. If an earlier transaction in such a group has written the
-     * key, later transactions in the group see the version 0. {@code WATCH} never records the version 0, so the key
-     * correctly counts as changed.
+     * <p>A key can have the version 0 during {@code EXEC}. That happens if the store commits several transactions
+     * together, and an earlier one of them has just written the key. {@code WATCH} never records the version 0, so the
+     * two versions differ and the key correctly counts as changed.
      */
     private record Seen(long version, Optional<Instant> expiresAt) {
 

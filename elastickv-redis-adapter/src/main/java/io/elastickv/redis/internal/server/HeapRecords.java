@@ -17,8 +17,8 @@ final class HeapRecords extends ChannelDuplexHandler {
     private static final int MAX_SURPLUS_RECORDS = 16;
 
     /**
-     * The number of short TLS records written since the channel's outgoing buffer became full. If the count exceeds
-     * {@link #MAX_SURPLUS_RECORDS}, the connection is closed.
+     * The number of short TLS records that were written although the channel's outgoing buffer was already full. The
+     * connection is closed after more than {@link #MAX_SURPLUS_RECORDS} such records.
      *
      * <p>While the outgoing buffer is full, the server writes no Redis replies. However, the TLS layer still answers
      * protocol messages, such as key update requests, with short records. Without a limit, a client that never reads

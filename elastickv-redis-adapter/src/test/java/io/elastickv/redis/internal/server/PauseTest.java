@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class PauseTest {
 
-    /** This race occurs when a client keeps renewing a pause at intervals equal to the pause's length. */
+    /**
+     * Tests that the timer of an old pause does not end a new pause. This race occurs if a client renews a pause just
+     * as the pause runs out.
+     */
     @Test
     void aPauseThatBeginsAsAnotherOneEndsGoesOn() throws Exception {
         AtomicReference<Thread> timer = new AtomicReference<>();

@@ -71,7 +71,10 @@ class TopologyTest {
                 .containsExactly("n3");
     }
 
-    /** Redis lists only a master's own replicas, and some clients reject a reply that lists a master as a replica. */
+    /**
+     * Tests that a master is listed as a replica of another master only under a second ID. Real Redis never lists a
+     * master as a replica, and some clients reject a reply that does.
+     */
     @Test
     void mastersAreReplicasOnlyUnderAnotherId() {
         for (int i = 0; i < 3; i++) {

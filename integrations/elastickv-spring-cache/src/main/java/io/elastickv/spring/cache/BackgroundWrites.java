@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The put fails.
  *   <li>The value does not fit into the {@link QueueBudget}, the heap limit for queued writes.
- *   <li>Another write fails while the put is queued. The failure suggests an outage, during which other nodes may
- *       change or evict the key.
+ *   <li>Another write fails while the put waits in the queue. The failure suggests an outage. Other nodes may change or
+ *       evict the key during the outage, which would make the queued value outdated.
  * </ul>
  *
  * <p>If the queued writes exceed their heap limit, they are all replaced by one clear of the cache. Removals and clears

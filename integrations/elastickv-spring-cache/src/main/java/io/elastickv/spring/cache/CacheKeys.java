@@ -104,8 +104,8 @@ final class CacheKeys {
         if (PRINTABLE.stream().anyMatch(printable -> printable.isAssignableFrom(type))) {
             return group(type.getName(), Stream.of(key.toString()));
         }
-        // Try the following conversions last. Earlier releases stored keys with the conversions above, so those must
-        // keep priority.
+        // These conversions must come last. If one of them handled a key that a conversion above also handles, entries
+        // that earlier releases stored under that key would no longer be found.
         return jdkText(key)
                 .or(() -> springDataText(key))
                 .or(() -> fieldsText(key))

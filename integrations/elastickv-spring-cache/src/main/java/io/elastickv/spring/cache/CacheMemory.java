@@ -60,8 +60,8 @@ final class CacheMemory {
     private static final double SHRINK_BY = 0.1;
 
     /**
-     * The factor by which a node's remaining memory is divided to get the bytes that this manager may write before the
-     * next check. The factor allows for replicas and for other writers that use the same memory.
+     * Limits the writes between two memory checks: this cache manager may write {@code 1 / WRITERS} of a node's
+     * remaining memory. The rest is left for replicas and for other writers.
      */
     private static final int WRITERS = 8;
 
@@ -252,8 +252,9 @@ final class CacheMemory {
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // This default applies if the nodes cannot be measured. Each such check doubles the number of bytes that
-        // writers may write, up to a maximum. That is safe, because a full node still rejects writes.
+        // This verdict is used if measuring the nodes fails. It doubles the number of bytes that may be written before
+        // the next check, up to MOST_CREDIT. Allowing writes without a measurement is safe, because a full node rejects
+        // writes itself.
         Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);
@@ -286,8 +287,8 @@ final class CacheMemory {
         List<Usage> nodes = measureNodes();
         boolean scarce = fill(nodes) >= SHRINK_AT;
         boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
-        // Measuring or shrinking the caches may fail. Catch that failure, so that writers are still stopped if the
-        // measurement of the nodes shows too little memory.
+        // The nodes have been measured, but measuring or shrinking the caches may still fail. Continue after such a
+        // failure, because writers must still be stopped if a node has too little memory.
         boolean shrink = scarce;
         Map<String, Long> limits = Map.of();
         try {

@@ -25,8 +25,9 @@ import org.springframework.util.ReflectionUtils;
  * <p>The fields are found by experiment. This class copies the key, leaves one field of the copy unset, and calls
  * {@code equals}. If the copy still equals the key, the field is dropped and stays unset in all further copies.
  *
- * <p>The fields that are never dropped are enough to build an object that equals the key. Two unequal keys therefore
- * cannot end up with the same fields and values.
+ * <p>The experiment never gives two unequal keys the same result. A copy that has only the remaining fields equals its
+ * key. If two keys had the same remaining fields and values, both keys would equal the same copy, and therefore each
+ * other.
  */
 final class ComparedFields {
     private record Layout(ObjectInstantiator<?> instantiator, List<Field> fields) {}
@@ -45,7 +46,8 @@ final class ComparedFields {
                         .sorted(Comparator.comparing(Field::getName))
                         .forEach(fields::add);
             }
-            // Transient fields are tried first, because they often hold a result that is derived from other fields.
+            // Put the transient fields first, so that they are the first candidates to be left out of the stored key. A
+            // transient field often only caches a value that is computed from other fields.
             fields.sort(Comparator.comparing(field -> !Modifier.isTransient(field.getModifiers())));
             return ownerOfEquals(type) != Object.class && fields.stream().allMatch(Field::trySetAccessible)
                     ? Optional.of(new Layout(new SpringObjenesis().getInstantiatorOf(type), fields))

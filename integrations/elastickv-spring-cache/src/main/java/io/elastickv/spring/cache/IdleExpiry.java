@@ -25,13 +25,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A write or an extension stores the entry for 10 minutes (10/8).
- *   <li>A node that reads the entry checks the remaining time at most once per minute (1/8).
+ *   <li>When a node reads the entry, the node checks how much time the entry has left. Each node makes this check at
+ *       most once per minute (1/8).
  *   <li>If less than 9 minutes (9/8) remain, the node extends the expiry.
  * </ul>
  *
- * <p>With these steps, an entry stays for at least the time to idle after each read. The entry is extended at most
- * about eight times per time to idle. The shard reports the remaining time, so the clock of the reading node does not
- * matter.
+ * <p>After every read, the entry therefore stays for at least the time to idle. In the example, at least 9 minutes
+ * remain after a check, and an unchecked read comes at most 1 minute later.
+ *
+ * <p>An entry is extended at most about eight times per time to idle. The remaining time is reported by the entry's
+ * shard, so a wrong clock on the reading node does no harm.
  */
 final class IdleExpiry {
     private static final int REMEMBERED_KEYS = 4096;

@@ -58,8 +58,8 @@ final class MapTrimming {
     }
 
     /**
-     * Rounds a size limit down, so that few distinct limits occur. For each distinct limit on a map, the node keeps a
-     * separate record of the entries' ages.
+     * Rounds a size limit down, so that similar limits become the same number. Rounding saves resources, because the
+     * node tracks the ages of a map's entries separately for each size limit that is used with the map.
      */
     private static long rounded(long limit) {
         int droppedBits = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(limit) - SIGNIFICANT_BITS);

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries of one Spring cache through a near cache (ADR 0053). The near cache receives the application's own
  * keys, so that a hit converts neither the key nor the value. Thread-safe.
  *
- * <p>After every write, the key must be removed from the near cache. Otherwise the writer would read the old value
- * until the change notification arrives. Background writes are therefore executed through this class, which removes the
- * key before the write counts as finished.
+ * <p>Every write must remove its key from the near cache. Without the removal, the writing node would read the old
+ * value until the cluster reports the change. Background writes go through this class for that reason: the class
+ * removes the key before the write's future completes.
  */
 final class NearReads implements BackgroundWrites.Target {
     /** Wraps a cache key that has already been converted to the text under which the map stores the entry. */
@@ -30,7 +30,8 @@ final class NearReads implements BackgroundWrites.Target {
         final Found found;
 
         /**
-         * True until a read of this entry has been passed on to the cluster, which extends the entry's time to idle.
+         * Whether the next hit on this value must also read the entry from the cluster. Only a read from the cluster
+         * extends the entry's time to idle.
          */
         volatile boolean unreported;
 
@@ -86,8 +87,8 @@ final class NearReads implements BackgroundWrites.Target {
         Value value = cached.get();
         if (value.unreported) {
             value.unreported = false;
-            // Read the entry from the cluster only to extend its expiry. A failure can be ignored, because this read is
-            // repeated the next time that the near cache loads the entry.
+            // Read the entry from the cluster, only to extend its expiry. Ignore the result, and any failure too. When
+            // the near cache reloads the entry, this code runs again and makes another attempt.
             var unused = entries.readAsync(textOf(entries, key));
         }
         return value.found;

@@ -9,8 +9,8 @@ import java.util.Optional;
 /** Estimates how much of each node's capacity for data is in use. Not thread-safe. */
 final class NodeCapacities {
     /**
-     * The minimum capacity of a node with off-heap storage, as a share of the node's memory limit. The node accepts
-     * this much data even if the application uses all other memory.
+     * A node with off-heap storage always has room for data up to this fraction of its memory limit. The node accepts
+     * that much data even if the application has used up all other memory.
      */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
 
@@ -56,8 +56,9 @@ final class NodeCapacities {
     }
 
     /**
-     * Estimates how many bytes of deleted entries the node's process can reuse for new entries. If the process has
-     * shrunk since the last report, the memory that it returned to the system is subtracted.
+     * Estimates how much memory deleted entries have left free inside the node's process, where new entries can reuse
+     * it. The estimate grows by the bytes deleted since the last report. It shrinks by the bytes that the process has
+     * returned to the operating system.
      */
     private static long reusableBytes(Report last, MemoryInfo now) {
         long deleted = last.info.storedBytes() - now.storedBytes();

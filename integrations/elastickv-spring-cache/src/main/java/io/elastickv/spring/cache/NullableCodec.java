@@ -10,8 +10,8 @@ import java.util.OptionalLong;
  * Adds a first byte that distinguishes a cached null from a value. No byte sequence can be reserved for null, because
  * the value codec may produce any sequence.
  *
- * <p>If a cache has both a time to live and a time to idle, each entry starts with the end of the time to live. This
- * prefix is the byte 2, followed by eight bytes that hold the time in milliseconds since the epoch.
+ * <p>If a cache has both a time to live and a time to idle, each entry has a prefix that says when its time to live
+ * ends. The prefix is the byte 2, followed by that time as eight bytes, in milliseconds since the epoch.
  */
 record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
     private static final byte NULL = 0;

@@ -98,7 +98,8 @@ final class PendingLoads {
      * Ends a load and tries to store the loaded value. If the load was cancelled or the entry has changed in the
      * meantime, the value is not stored.
      *
-     * @param version the version of the unreadable entry that the value replaces, or 0 if the entry was absent
+     * @param version the version of the entry before the load, or 0 if the entry was absent. An existing entry is
+     *     loaded again only if its value cannot be decoded.
      * @return whether the value was stored
      */
     boolean commit(String key, Condition unchanged, long version, Bytes value) {

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *       load.
  *   <li>If a load takes too long, one waiting caller runs its own loader. This rule breaks deadlocks in which threads
  *       or nodes wait for each other's loads.
- *   <li>If several loads of the key fail in a row, a caller whose waiting time is used up runs its own loader.
+ *   <li>If several loads of the key fail in a row, the waiting times of a caller add up. Once the total reaches the
+ *       maximum waiting time, the caller runs its own loader.
  * </ul>
  */
 final class SharedLoads {
@@ -170,9 +171,11 @@ final class SharedLoads {
     }
 
     /**
-     * Returns whether a waiting caller may use the value from another caller's load. The first load that the caller
-     * waits for is never usable. That load started before the call, so the key may have been evicted in between and the
-     * value may be outdated. The caller must read the cache again instead.
+     * Returns whether a waiting caller may use the value that another caller has loaded.
+     *
+     * <p>A caller must not use the value of the first load that it waits for, and must read the cache again instead.
+     * That load began before the caller arrived. If the key was evicted between those two moments, the loaded value is
+     * outdated.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;

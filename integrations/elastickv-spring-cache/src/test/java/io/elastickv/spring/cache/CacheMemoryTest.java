@@ -77,8 +77,8 @@ class CacheMemoryTest {
 
         await().atMost(PATIENCE)
                 .until(() -> started.get() >= 25 || writes.get(399).isDone());
-        // 20 MB remain before puts are skipped. Writers may write an eighth of that amount before the next memory
-        // check.
+        // Puts are skipped once 80 MB are stored, so 20 MB remain. An eighth of that may be written before the next
+        // memory check, which is 25 values of 100 kB.
         assertThat(started.get()).isLessThanOrEqualTo(25);
     }
 }

@@ -57,8 +57,8 @@ class KeyClassesTest {
     }
 
     /**
-     * A key whose {@code equals} compares a lazily trimmed text. Once the trimmed text is computed, a copy with just
-     * one of the two fields still equals the key.
+     * A key whose {@code equals} compares the trimmed text, which is computed lazily and cached. Once the cache field
+     * is set, either of the two fields alone is enough to make a copy equal the key.
      */
     private static final class Trimmed {
         final String text;

@@ -185,8 +185,8 @@ public final class ElastickvSession implements Session {
     }
 
     /**
-     * Records that the access time has been saved. If the session was read from the store again while saving, the
-     * argument is the stored session.
+     * Records that the access time has been saved. If saving involved reading the session from the store, {@code value}
+     * holds the stored session. Otherwise, {@code value} is empty.
      */
     synchronized void accessSaved(Optional<SessionState> value) {
         base = accessedState();
@@ -226,11 +226,12 @@ public final class ElastickvSession implements Session {
      * Returns the state for a new, separate session. This method is used if two concurrent requests both change the
      * session's ID, and the other request (the winner) has saved first.
      *
-     * <p>The separate session gets no data from the request that changed the ID first. Copying that data would reveal a
-     * login to someone who knows only the old ID (session fixation).
+     * <p>The new session receives none of the changes that the other request has saved. The other request may have been
+     * a login. Copying its data would give that login to anyone who knows the old session ID (session fixation).
      *
-     * <p>If only the other request has changed or removed an attribute, the separate session omits the attribute.
-     * Keeping the attribute's old value could undo a logout.
+     * <p>The new session also omits each attribute that the other request has changed or removed, unless this request
+     * has changed the attribute too. The other request may have been a logout, and keeping the old value could undo
+     * that logout.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

@@ -29,11 +29,12 @@ record SessionState(
     }
 
     /**
-     * Returns the latest access time for which this stored session does not have to be rewritten. Up to that time, an
-     * access only postpones the entry's expiry.
+     * Returns the time up to which an access to this session is cheap to record. Until that time, an access only
+     * postpones the expiry of the stored entry, and does not rewrite the entry's value.
      *
-     * <p>A later access must also update the access time in the stored value. Application instances of the previous
-     * release read the access time only from that value.
+     * <p>An access after the returned time must rewrite the stored value, so that the value contains a recent access
+     * time. Applications that still run the previous release read the access time only from the value, and ignore the
+     * entry's expiry.
      */
     Instant latestAccessWithoutRewrite() {
         if (maxInactive.isNegative()) {
@@ -50,8 +51,9 @@ record SessionState(
     SessionState withAccessImpliedBy(Optional<Instant> expiresAt) {
         Instant implied = expiresAt.map(end -> end.minus(maxInactive)).orElse(accessed);
         Instant latest = latestAccessWithoutRewrite();
-        // Limit the derived time to "latest". If one request postponed the expiry while another request shortened the
-        // timeout, the derived time would otherwise be too late.
+        // The derived time can be too late. For example, one request postpones the expiry using the old timeout, while
+        // another request stores a shorter timeout. Subtracting the shorter timeout from that expiry then yields too
+        // late a time. Cap the result at "latest".
         return implied.isAfter(accessed) ? withAccessed(implied.isAfter(latest) ? latest : implied) : this;
     }
 

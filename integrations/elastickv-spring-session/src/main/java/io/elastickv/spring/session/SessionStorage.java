@@ -110,8 +110,9 @@ final class SessionStorage {
         Instant accessed = own.accessed();
         Optional<SessionState> value;
         try {
-            // Declare the key, so that concurrent requests for this session are committed together. That matters most
-            // for sessions that never expire, because every access rewrites such a session.
+            // Pass the session's key to transact(), so that the store commits concurrent updates of this session
+            // together. Concurrent updates are most frequent for a session that never expires, because every access
+            // rewrites such a session.
             value = store.transact(List.of(sessions.storeKey(key(id))), tx -> rewriteAccess(tx, id, accessed));
         } catch (OverloadedException e) {
             // The node is full and has refused to rewrite the session. Do not fail the request for that, because the
@@ -119,8 +120,8 @@ final class SessionStorage {
             postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
             return;
         }
-        // A concurrent request may have stored an access time that is slightly earlier than this request's time. If so,
-        // postpone the expiry to match this request's time.
+        // rewriteAccess writes nothing if a concurrent request has just stored a slightly earlier access time. The
+        // expiry must still reflect this request's access, so postpone the expiry.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
                 .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
         session.accessSaved(value);

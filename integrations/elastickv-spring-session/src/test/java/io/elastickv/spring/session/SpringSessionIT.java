@@ -36,7 +36,8 @@ class SpringSessionIT {
 
     @BeforeAll
     static void start() {
-        // The test uses a single node, because a single node immediately accepts clock jumps of less than a minute.
+        // These tests move the clock forward. Use a one-node cluster, because such a cluster immediately accepts a
+        // clock jump of less than a minute.
         cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
         nodes = List.of(cluster.node(0), cluster.startClient("client"));
         nodes.get(1).awaitReady(Duration.ofSeconds(20));

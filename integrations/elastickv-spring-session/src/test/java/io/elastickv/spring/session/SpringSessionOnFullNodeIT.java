@@ -24,8 +24,8 @@ class SpringSessionOnFullNodeIT {
             var concurrent = sessions.findById(session.getId());
             Ballast.fill(cluster);
 
-            // The first access only postpones the expiry, which works on a full node. The second access would normally
-            // rewrite the stored session.
+            // The access after 5 seconds only postpones the expiry, which a full node allows. The access after 120
+            // seconds would normally rewrite the stored session, which a full node refuses.
             for (int seconds : new int[] {5, 120}) {
                 var reader = sessions.findById(session.getId());
                 reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));

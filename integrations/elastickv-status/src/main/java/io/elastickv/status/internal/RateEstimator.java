@@ -6,13 +6,14 @@ package io.elastickv.status.internal;
  * <p>The reported average reacts too slowly for a heat map. After traffic has stopped, the average needs about 20
  * seconds to fall below a thousandth of its value. A sudden pause would therefore look like a steady decline.
  *
- * <p>Each load report computes {@code average = decay * previous + (1 - decay) * rate}. This class solves that equation
- * for {@code rate}.
+ * <p>With each load report, the cluster updates its average as {@code average = decay * previous + (1 - decay) * rate}.
+ * This class knows two consecutive averages, and solves the equation for {@code rate}.
  *
- * <p>The estimator has to guess how many load reports arrived between two samples. The nodes report about once per
- * second, but at unknown times, so the estimator assumes the smallest possible number. With that assumption, steady
- * traffic and pauses are estimated correctly. Only the second in which the traffic changes can be exaggerated. Not
- * thread-safe.
+ * <p>The estimate depends on how many load reports arrived between two samples. That number is unknown, because the
+ * nodes report only roughly once per second. This class assumes the smallest possible number.
+ *
+ * <p>Steady traffic and pauses are estimated correctly. A change in traffic can look larger than it is, but only for
+ * the second in which it happens. This class is not thread-safe.
  */
 final class RateEstimator {
 
@@ -45,9 +46,9 @@ final class RateEstimator {
     void update(double sample, double seconds) {
         double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
         double decay = Math.exp(-reports / AVERAGING_SECONDS);
-        // Two kinds of samples say nothing about the rate. First, an unchanged average means that no new load report
-        // has arrived. Second, an average that drops much faster than the normal decay means that a node has left its
-        // slots out of a report. A node does that once when a hot spot begins.
+        // Skip a sample that says nothing about the rate. If the average is unchanged, no new load report has arrived.
+        // If the average has dropped much faster than it can decay, a node has left its slots out of a report. A node
+        // does that once, when a hot spot begins.
         skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
             double estimate = (sample - decay * average) / (1 - decay);

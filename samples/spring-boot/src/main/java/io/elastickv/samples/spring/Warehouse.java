@@ -50,8 +50,8 @@ public class Warehouse {
             if (remaining < 0) {
                 return false;
             }
-            // A real shop would call its payment provider here. That is why this code uses a lock: a transaction may
-            // run several times, and could charge the customer twice.
+            // A real shop would charge the customer here, while holding the lock. A transaction could not replace the
+            // lock, because a transaction may run several times and would then charge the customer twice.
             return node.store().transact(transaction -> {
                 // The fencing token makes the store reject the write if this instance has lost the lock, for example
                 // during a long pause.

@@ -17,7 +17,10 @@ import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.FileSystemResource;
 
-/** Checks the Kubernetes manifests, and runs the manual's Deployment loop with a stand-in for kubectl. */
+/**
+ * Checks the Kubernetes manifests. Also tests the shell loop in docs/kubernetes.md that updates the Deployments, by
+ * running the loop with a fake kubectl.
+ */
 @Timeout(60)
 class KubernetesManualTest {
     private static final Path MANIFESTS = Path.of("../kubernetes");
