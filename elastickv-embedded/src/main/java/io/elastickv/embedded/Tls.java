@@ -28,8 +28,8 @@ import javax.net.ssl.SSLContext;
  *
  * <ul>
  *   <li>The certificate names the other node's host.
- *   <li>The certificate has the same subject and names as the checking node's own certificate. This condition lets the
- *       whole cluster share one certificate.
+ *   <li>The other node's certificate has the same subject, DNS names and IP addresses as this node's certificate. All
+ *       nodes can therefore share one certificate.
  * </ul>
  *
  * <p>The factory methods read their files immediately. If the files change later, new connections use the new contents.

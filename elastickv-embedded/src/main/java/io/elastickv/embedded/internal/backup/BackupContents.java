@@ -47,8 +47,10 @@ final class BackupContents {
     private final Map<Bytes, PendingWrites> unfinished = new HashMap<>();
 
     /**
-     * The keys whose expiry time an uncommitted transaction was about to change. The backup file contains these keys
-     * even if they had already expired, in case the transaction had committed.
+     * The keys whose expiry time a transaction was about to change, but the transaction had not committed.
+     *
+     * <p>An export writes such a key to the file even if the key has expired, because the transaction might have
+     * extended the key's lifetime. The transaction did not commit, so {@link #forEach} skips the key if it has expired.
      */
     private final Set<Bytes> notExtended = new HashSet<>();
 
@@ -123,9 +125,9 @@ final class BackupContents {
     }
 
     /**
-     * Returns a time, in milliseconds since 1970, that keeps the fencing tokens of locks increasing after a restore.
-     * Fencing tokens are derived from a time. A token that is derived from the returned time or a later one is larger
-     * than every token that was issued before the backup.
+     * Returns a time from which a restored cluster may derive the fencing tokens of locks, in milliseconds since 1970.
+     * A later time gives a larger token. From the returned time on, every new token is larger than all tokens from
+     * before the backup.
      */
     long millisAboveTokens() {
         return millisAboveTokens;

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The argument is
- *       normally the export's start time in milliseconds since 1970. The argument {@link Long#MAX_VALUE} lets all other
- *       exports go first, and {@link #AWAIT_TURN} waits for the export's turn. The response has the same layout as the
- *       response to <i>freeze</i>.
+ *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response has the
+ *       same layout as the response to <i>freeze</i>. The argument is the export's start time in milliseconds since
+ *       1970; the shard serves the oldest export first. Two arguments are special. With {@link Long#MAX_VALUE}, the
+ *       export is served last. With {@link #AWAIT_TURN}, the request waits in the queue of exports.
  *   <li>A <i>freeze</i> request pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.
@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is
  *       {@code complete u8 | total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC
  *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1.
- *   <li>An <i>end</i> request discards the state that was captured for the export. If the request names a turn in the
- *       queue of exports instead, the request ends that turn. The response is empty.
+ *   <li>An <i>end</i> request discards the state that was captured for the export. The response is empty. An export
+ *       also uses this request to end its turn in the {@link CutQueue}. In that case, the field {@code export} holds
+ *       the ID of the turn.
  * </ul>
  *
  * <p>A node of cluster version 2 does not use the export ID and the argument of a <i>prepare</i> request. Such a node

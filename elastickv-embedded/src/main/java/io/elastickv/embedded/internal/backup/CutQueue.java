@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CutQueue {
     /**
-     * The longest time for which an export's request waits in the queue. This time is shorter than the request's
-     * timeout. When the time has passed, the queue refuses the request. The export then sends a new request and keeps
-     * its place in the queue.
+     * How long a request may wait in the queue before the queue refuses it. The refusal comes before the request would
+     * time out. The refused export keeps its place in the queue, and sends a new request.
      */
     static final long WAIT_NANOS = 1_000_000_000L;
 
@@ -29,8 +28,8 @@ final class CutQueue {
      * How long an export may send no request before the queue assumes that the export's node has died. The export then
      * loses its current turn, or its place in the queue.
      *
-     * <p>A normal turn fits into this time. Pausing the shards' writes takes at most one second, and resuming the
-     * writes takes at most two seconds.
+     * <p>A healthy export finishes its turn within these three seconds. The export needs at most one second to pause
+     * the shards' writes, and at most two seconds to resume the writes.
      */
     static final long SILENCE_NANOS = 3_000_000_000L;
 
@@ -102,8 +101,9 @@ final class CutQueue {
             ShardExport.Reply reply = entry.getValue().reply;
             long askedNanos = entry.getValue().askedNanos;
             if (reply == null) {
-                // This export has no request waiting, perhaps because it is waiting for a checkpoint to finish. Exports
-                // that arrived later may take their turns in the meantime.
+                // This export has a place in the queue, but is not asking for its turn right now. For example, the
+                // export may be waiting for a checkpoint to finish. Skip the export, so that the exports behind it can
+                // take their turns.
                 if (nowNanos - askedNanos >= WAIT_NANOS + SILENCE_NANOS) {
                     all.remove();
                 }

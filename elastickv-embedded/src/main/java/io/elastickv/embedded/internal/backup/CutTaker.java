@@ -115,11 +115,11 @@ final class CutTaker {
     private long leaderWaitNanos;
 
     /**
-     * The time at which only a quarter of this export's timeout is left. From then on, this export lets all other
-     * exports go first.
+     * The time at which this export has used up three quarters of its timeout. Shards normally serve the oldest export
+     * first, but from this time on, they serve this export last.
      *
-     * <p>The rule matters when more exports are waiting than the cluster can serve. If the oldest export always went
-     * first, every export would start just before its timeout, and no export would finish.
+     * <p>Serving late exports last helps when the cluster is overloaded with exports. If the oldest export always went
+     * first, each export would get its turn just before its timeout. No export would have enough time left to finish.
      */
     private long lateNanos;
 
@@ -213,8 +213,8 @@ final class CutTaker {
 
     private @Nullable Cut attemptInTurn(long export, long freezeMillis, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
-        // The export's turn in the queue needs an ID that differs from the export's ID. An end request for the turn
-        // must not end the export, which continues after the turn.
+        // An end request can end either an export or the export's turn in the queue. The export must continue after its
+        // turn has ended, so give the turn a different ID.
         long turn = ~export;
         while (true) {
             Map<ShardRoute, String> leaders = awaitLeaders(export, deadlineNanos);

@@ -45,7 +45,10 @@ final class ExportServer {
      */
     private static final long MAX_FREEZE_MILLIS = 1_000;
 
-    /** The export ID in the prepare requests of a node that runs cluster version 2. */
+    /**
+     * The placeholder for a missing export ID. A node that runs cluster version 2 sends 0 instead of the ID in its
+     * prepare requests.
+     */
     private static final long UNKNOWN_EXPORT = 0;
 
     private static final String SUFFIX = ".spool";
@@ -283,9 +286,9 @@ final class ExportServer {
      * Returns whether an export has reserved the shard or holds a copy-on-write view of the shard. If so, no checkpoint
      * should start. A checkpoint also needs a copy-on-write view, and a shard supports only one view at a time.
      *
-     * <p>An export reserves a shard in advance, because the export needs copy-on-write views of all shards at the same
-     * time. A busy node may always be using the view of some shard for a checkpoint. Without reservations, an export
-     * could never start on such a node.
+     * <p>An export reserves shards in advance, because it needs a copy-on-write view of every shard at the same time.
+     * On a busy node, one shard or another may always be writing a checkpoint, which occupies that shard's only view.
+     * Without reservations, the views might never all be free together.
      */
     boolean isReserved(int shard) {
         ViewReservations reservations = reservationsByShard.get(shard);

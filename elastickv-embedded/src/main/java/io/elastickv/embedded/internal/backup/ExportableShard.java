@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  * @param capture opens a copy-on-write view of the replica's state, or throws an {@link IllegalStateException} if
  *     another view is open
  * @param excerpt copies the entries of a small map; see {@link MapExcerpt#of}
- * @param keptWhenExpired returns the keys to export even if they have expired; an unfinished transaction may still
- *     extend the lifetime of these keys
+ * @param keptWhenExpired returns the keys that are exported even if they have expired, because an unfinished
+ *     transaction may still extend their lifetime
  * @param ephemeralKeys returns the keys that are not exported; the value of such a key must not outlive the lock
  *     session to which the key belongs
  */

@@ -48,8 +48,9 @@ final class Exporter {
      * <p>The longer an export attempt has run, the more work is lost by abandoning the attempt, so the longer the
      * exporter retries an unresponsive node.
      *
-     * <p>The retry time equals the time that the attempt had spent transferring data when the node last responded.
-     * However, the retry time is at least {@code LEAST_SILENCE_NANOS} and at most {@link #MOST_SILENCE_NANOS}.
+     * <p>For example, if a node stops responding after the attempt has transferred data for 5 seconds, the exporter
+     * retries for 5 seconds. The retries last at least {@code LEAST_SILENCE_NANOS} and at most
+     * {@link #MOST_SILENCE_NANOS}.
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 

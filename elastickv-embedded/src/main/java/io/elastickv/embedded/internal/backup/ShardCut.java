@@ -7,7 +7,8 @@ package io.elastickv.embedded.internal.backup;
  * @param shard the shard's ID
  * @param term the term of the leader that took the snapshot
  * @param index the index of the last log entry that the backup includes
- * @param logTimeMillis the shard's log time at that index; entries that had expired by then are left out
+ * @param logTimeMillis the largest timestamp in the shard's log up to {@code index}. The backup leaves out the keys
+ *     that had expired by this time
  * @param blocks the number of blocks of entries
  * @param entries the number of entries
  */

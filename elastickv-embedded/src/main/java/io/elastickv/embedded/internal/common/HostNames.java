@@ -44,9 +44,11 @@ public final class HostNames {
     }
 
     /**
-     * Returns whether a host name is too short for this class to bypass the JVM's DNS cache. The bypass uses a
-     * different capitalization of the name every second. With too few letters, a capitalization repeats within the 30
-     * seconds for which the JVM caches an answer. Returns false for IP addresses, which need no lookup.
+     * Returns whether a host name has too few letters for this class to bypass the JVM's DNS cache. Returns false for
+     * an IP address.
+     *
+     * <p>This class bypasses the cache by capitalizing the name differently every second. A name with four letters has
+     * only 16 capitalizations. Each of them would be reused while the JVM still has it cached, which is for 30 seconds.
      */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();

@@ -64,8 +64,9 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Makes a shard reject the pending requests that expect a given epoch, which is a version number of the shard's
-     * slot assignment. The affected requests are splits and requests to give slots away.
+     * Cancels a shard's pending splits and pending requests to give slots away. Each of these requests expects a
+     * certain version of the shard's slot assignment (the epoch). This method raises the version, so the shard rejects
+     * the requests.
      */
     public static final int FENCE_EPOCH = 18;
 

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  *       recognizes a directory or file even if a different path leads to it.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
- *   <li>Every new owner of the directory replaces a marker file (see {@link #mark}). {@link #check} examines the marker
- *       file to detect a takeover by another process. Calling {@code check} before each write protects the new owner's
- *       files. If {@code check} succeeds after a sync, the synced data reached the disk before any takeover, so the
- *       next owner will read the data.
+ *   <li>A process that takes over the directory first replaces a marker file (see {@link #mark}). The old owner calls
+ *       {@link #check} to notice the replacement. A check before each write keeps the old owner from changing the new
+ *       owner's files. A successful check after a sync proves that the data reached the disk before any takeover, so
+ *       the next owner will read that data.
  * </ul>
  *
  * <p>Thread-safe.
@@ -68,9 +68,11 @@ public final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNERS = new HashSet<>();
 
     /**
-     * Channels to lock files that this class failed to lock but must not close. A copy of this library in another class
-     * loader holds the lock on each of these files, and closing the channel would release that lock. The next attempt
-     * to lock the file reuses the open channel.
+     * Open channels to lock files that another copy of this library has locked. The other copy runs in the same
+     * process, in a different class loader.
+     *
+     * <p>The channels must stay open, because closing a file releases all of the process's locks on that file. The next
+     * attempt to lock the file reuses the channel.
      */
     private static final Map<Object, FileChannel> PARKED = new HashMap<>();
 
@@ -196,9 +198,9 @@ public final class DirectoryLock implements AutoCloseable {
      * Checks that this process still owns the directory, unless the last {@link #check} was at most a millisecond ago.
      * Before acknowledging a write as stored, always call {@link #check} instead.
      *
-     * <p>Skipping a check for a millisecond is safe before a write to a file. A process that takes over the directory
-     * first replaces the marker file, which {@code check} examines. That process then needs more than a millisecond
-     * before it modifies any other file.
+     * <p>Before an ordinary write, a check that is one millisecond old is good enough. If another process took over the
+     * directory just after that check, the process has only replaced the marker file so far. The process needs more
+     * than a millisecond before it modifies any other file.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();

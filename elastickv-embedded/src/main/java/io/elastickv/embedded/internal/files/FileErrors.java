@@ -26,8 +26,8 @@ public final class FileErrors {
                     && (mentions(cause, "too many open files") || mentions(cause, "no file descriptors available"))) {
                 return true;
             }
-            // The error text may be in another language. If the exception has no more specific type, test directly
-            // whether the process can still open file descriptors.
+            // The operating system's error text may not be in English, in which case the search above misses it. So for
+            // a plain FileSystemException, test whether the process can still open a file descriptor.
             if (cause.getClass() == FileSystemException.class && !canOpenDescriptors()) {
                 return true;
             }

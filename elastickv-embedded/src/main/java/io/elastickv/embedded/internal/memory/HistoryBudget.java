@@ -23,15 +23,18 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * The fraction of a shard's memory allowance for watch history that is set as the history's size limit. The
-     * fraction is below 1 because each change of the limit costs a log entry. With this margin, the allowance can
-     * shrink a little before the limit has to change.
+     * The size limit of a shard's watch history is set to this fraction of the memory that is available for the
+     * history. The available memory can then shrink a little without a change of the limit. Changes should be rare,
+     * because each change costs a log entry.
      */
     private static final double TARGET = 0.85;
 
     private static final double RAISE_BELOW = 0.7;
 
-    /** Returns the total bytes of watch history that the nodes of this JVM keep even when their memory is full. */
+    /**
+     * Returns how many bytes of watch history (recent changes kept for watches) may be kept even when memory is full.
+     * The amount is the total for all nodes in this JVM.
+     */
     public long reservedBytes() {
         return Math.min(MAX_RESERVED_BYTES, capacityBytes / 64);
     }
@@ -51,9 +54,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     }
 
     /**
-     * Returns the size limit that a node should set for a shard's watch history. {@code shareBytes} is the memory that
-     * the shard may use for the history. If the current limit is between 70 % and 100 % of {@code shareBytes}, this
-     * method returns the current limit.
+     * Returns the size limit to set for a shard's watch history, given that the history may use {@code shareBytes} of
+     * memory. To avoid frequent changes, the current limit is kept while it is between 70 % and 100 % of
+     * {@code shareBytes}.
      *
      * @param currentBytes the node's current limit, or {@link LimitHistory#UNLIMITED}
      * @param builtInBytes the limit that applies if no node sets a smaller one

@@ -40,8 +40,8 @@ public final class MemoryGuard {
     private static final double NEGLIGIBLE = 0.05;
 
     /**
-     * Determines when a full node accepts writes again. The stored data must fall below this fraction of the amount
-     * that was stored when the node became full.
+     * A full node accepts writes again when its stored data has fallen below this fraction of the limit that the data
+     * had reached.
      */
     private static final double RESUME_BELOW = 0.9;
 
@@ -62,9 +62,8 @@ public final class MemoryGuard {
     /**
      * The amount of data that was stored when the process came near its memory limit.
      *
-     * <p>To detect that a full node has room again, the guard compares the currently stored amount with this field. The
-     * size of the process is unsuitable for that purpose. Deleting data frees space inside the process, but the process
-     * may not shrink.
+     * <p>A full node has room again when it stores clearly less data than this amount. The size of the process cannot
+     * show that there is room, because the process may not shrink when data is deleted.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 
@@ -149,8 +148,9 @@ public final class MemoryGuard {
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
         MemoryRoom room = room(0);
-        // After the process has reached its memory limit, its size may stay the same even if entries are deleted. The
-        // space of the deleted entries is reused, so calculate the free space from the stored bytes instead.
+        // Once the process has come near its memory limit, its size no longer shows how much space is free. Deleting
+        // entries may not shrink the process, although new entries can reuse the space. So compare the bytes stored now
+        // with the bytes stored when the process came near the limit (ceilingBytes).
         long inProcess =
                 ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
         return Math.min(inProcess, room.heap().freeBytes());
@@ -184,9 +184,11 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns how much more data the node can take. {@code historyBytes} is the size of the droppable watch history,
-     * which consists of recent changes kept for watches. With heap storage, the history counts as free memory. With
-     * off-heap storage, the history counts as used memory, because dropping the history may not shrink the process.
+     * Returns how much more data the node can take.
+     *
+     * <p>{@code historyBytes} is the size of the watch history, which is a record of recent changes that the node can
+     * drop. With heap storage, these bytes count as free. With off-heap storage, they count as used, because dropping
+     * the history may not shrink the process.
      */
     private MemoryRoom room(long historyBytes) {
         long stored = storedBytes.getAsLong();
@@ -199,8 +201,8 @@ public final class MemoryGuard {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
         }
         long high = (long) (HIGH * limitBytes);
-        // The store may always hold a small amount of data, even if the application's own memory use has brought the
-        // process near its limit.
+        // The application itself may use most of the process's memory. Even then, allow the store a small amount of
+        // data (the fraction NEGLIGIBLE of the limit), as long as the process stays below the fraction CRITICAL.
         long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }

@@ -38,9 +38,10 @@ final class LocalStatistics implements NodeStatistics {
     private final AtomicBoolean measuring = new AtomicBoolean();
 
     /**
-     * How many log entries each follower lags behind, by shard. Only a shard's event loop can read the lags, so each
-     * measurement asks the loop to store them here for the next measurement. The reported lags are therefore one
-     * measurement period old.
+     * The number of log entries that each follower lags behind, by shard.
+     *
+     * <p>Only a shard's event loop can read the lags. Each measurement therefore reports the values that are already in
+     * this map, and asks the loop to refresh them. As a result, the reported lags are one measurement period old.
      */
     private final Map<Integer, Map<String, Long>> followerLags = new ConcurrentHashMap<>();
 

@@ -9,9 +9,9 @@ package io.elastickv.embedded.internal.node.base;
  *
  * @param minimumBytes the minimum number of bytes that a group writes to the log between two checkpoints
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
- * @param logLimitBytes the size limit of the log that all groups of the node share. The limit is raised automatically
- *     if {@code stateRatio} allows the groups more log in total. When the log exceeds the limit, every group that still
- *     needs the log's oldest part writes a checkpoint, even a group that has logged little.
+ * @param logLimitBytes the size limit of the log that all groups of the node share. Above the limit, each group with
+ *     entries in the oldest part of the log writes a checkpoint, however little the group has logged. If the groups are
+ *     so large that {@code stateRatio} allows them more log in total, that total is the limit instead.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {
@@ -52,11 +52,12 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
      *   <li>Normally the result is 3. Checkpoints then hardly slow down the application's writes, even on busy
      *       processors (docs/benchmarks.md).
      *   <li>The result drops as a checkpoint becomes overdue.
-     *   <li>The result is 0 if {@code urgency} is very high. That is the case if a caller is waiting for a checkpoint
-     *       or the log is too large.
+     *   <li>The result is 0 (no pauses) if {@code urgency} is 3 or more. The urgency is that high while a caller is
+     *       waiting for the checkpoint, and while the node's log is too large.
      * </ul>
      *
-     * @param urgency the amount of log written, as a multiple of the amount that makes a checkpoint due
+     * @param urgency how overdue the checkpoint is. At 1, the log has grown just enough to make a checkpoint due. At 2,
+     *     the log has grown twice as much
      */
     public static int pauses(double urgency) {
         return urgency < 2 ? 3 : urgency < 3 ? 1 : 0;

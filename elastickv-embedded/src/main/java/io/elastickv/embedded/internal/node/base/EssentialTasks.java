@@ -20,9 +20,9 @@ final class EssentialTasks {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * Adds a periodic task that must continue even if the node's control thread is blocked. A shortage of file
-     * descriptors can block the control thread. During such a shortage, a second thread runs the task every
-     * {@code millis} milliseconds.
+     * Adds a periodic task that must keep running during a shortage of file descriptors. The shortage can block the
+     * node's control thread, which normally runs the task. While the shortage lasts, a second thread runs the task
+     * every {@code millis} milliseconds.
      *
      * <p>Returns a wrapper that the control thread must run instead of the task itself. The wrapper holds a lock, so
      * the two threads never run the task at the same time.
@@ -41,9 +41,9 @@ final class EssentialTasks {
     /** Runs the tasks on {@code executor} while {@code condition} holds, unless they are already running there. */
     void runWhile(BooleanSupplier condition, Executor executor) {
         executor.execute(() -> {
-            // The condition may become true again just after the inner loop has ended, while the running flag is still
-            // set. Because the flag is set, no other thread starts running the tasks. The outer loop therefore checks
-            // the condition once more.
+            // The outer loop closes a race. The condition may become true again after the inner loop ends but before
+            // "running" is cleared. Another thread would then see "running" and do nothing. So this thread checks the
+            // condition again after clearing the flag.
             while (condition.getAsBoolean() && running.compareAndSet(false, true)) {
                 try {
                     while (condition.getAsBoolean()) {

@@ -32,7 +32,11 @@ public final class InterruptFlag implements AutoCloseable {
         return false;
     }
 
-    /** Returns the exception to throw for a failed start. An interrupt would otherwise look like a disk error. */
+    /**
+     * Returns the exception to throw when a node has failed to start. If an interrupt caused {@code failure}, the
+     * result says so, because {@code failure} itself would look like a disk error. Otherwise the result is
+     * {@code failure}.
+     */
     public static IllegalStateException explainStartFailure(String node, IllegalStateException failure) {
         return isCauseOf(failure)
                 ? new IllegalStateException(

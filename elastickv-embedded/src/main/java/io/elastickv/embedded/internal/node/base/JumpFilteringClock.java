@@ -17,8 +17,8 @@ public final class JumpFilteringClock implements LongSupplier {
     private static final long CONFIRM_MILLIS = 10_000;
 
     /**
-     * The tolerance for updating {@code acceptedOffset}, the stored difference between the wall clock and the monotonic
-     * clock. The field is updated only if the measured difference deviates from it by more than this amount.
+     * How far the wall clock may drift from the monotonic clock before this class reacts. A smaller drift is ignored,
+     * and does not update {@code acceptedOffset}.
      */
     private static final long DRIFT_MILLIS = 1_000;
 

@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
 public final class MajorityClock implements LongSupplier {
 
     /**
-     * How far this node's clock may differ from the median of the members' clocks and still be trusted. The value
-     * exceeds both the normal differences between correctly set clocks and the delays of the status messages that carry
-     * the times.
+     * How far this node's clock may be from the median of the members' clocks and still be trusted. Correctly set
+     * clocks normally differ by less than this. The status messages that report the members' times also take less than
+     * this to arrive.
      */
     private static final long TOLERANCE_MILLIS = 1_000;
 
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The range of times within which this node's clock would be the median of all known clocks. Both ends of the range
-     * are the times of other members. Each end is stored as an offset from this node's monotonic clock, in
-     * milliseconds.
+     * The times of the two other members between which this node's time would be the median. For example, if two other
+     * members show 12:00:01 and 12:00:03, these times are the bounds. Each bound is stored as an offset from this
+     * node's monotonic clock, in milliseconds.
      */
     private record Bounds(long earlier, long later) {}
 

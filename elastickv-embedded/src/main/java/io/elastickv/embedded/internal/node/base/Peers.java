@@ -176,7 +176,7 @@ public final class Peers {
      * <ul>
      *   <li>The member is unreachable.
      *   <li>The member has not sent a status since it connected.
-     *   <li>The member knows a revision of the catalog (the cluster's metadata) that is later than {@code revision}.
+     *   <li>The member has a newer copy of the cluster's metadata (the catalog) than the revision {@code revision}.
      * </ul>
      */
     public Set<String> withoutCurrentStatus(long revision) {

@@ -12,8 +12,7 @@ final class IdleLogDetector {
     private static final long INITIAL_PERIOD_NANOS = 10_000_000_000L;
 
     /**
-     * Determines when the log counts as idle. The bytes written during one observation period must be fewer than the
-     * log's size divided by this number.
+     * The log counts as idle if the writes of one observation period amount to less than 1/32 of the log's size.
      */
     private static final int IDLE_DIVISOR = 32;
 

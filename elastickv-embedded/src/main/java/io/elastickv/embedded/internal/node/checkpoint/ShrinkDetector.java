@@ -13,15 +13,14 @@ final class ShrinkDetector {
     private static final long LONGEST_WAIT_NANOS = 2 * ReclaimDelay.LONGEST_NANOS;
 
     /**
-     * Disk space is freed only if the deleted data exceeds the remaining data divided by this number. In other words,
-     * more than a fifth of the data at its peak size must have been deleted.
+     * Disk space is freed only if the deleted data is more than 1/4 of the remaining data. For example, data that once
+     * had 100 MB must have shrunk to less than 80 MB.
      */
     private static final int REMAINING_DIVISOR = 4;
 
     /**
-     * Determines whether a mass deletion is still in progress, in which case freeing disk space is postponed. The
-     * deletion is in progress as long as each waiting period removes more than the data's peak size divided by this
-     * number.
+     * Freeing disk space is postponed while a mass deletion is in progress. A deletion counts as in progress while the
+     * data keeps shrinking by more than 1/64 of its peak size per waiting period.
      */
     private static final int PROGRESS_DIVISOR = 64;
 

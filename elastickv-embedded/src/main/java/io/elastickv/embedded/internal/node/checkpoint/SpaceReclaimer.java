@@ -18,16 +18,19 @@ import java.util.Map;
  *
  * <ul>
  *   <li>The replica's data has shrunk ({@link ShrinkDetector}).
- *   <li>The node's shared log is too large and hardly written, but cannot shrink because of the replica's entries
- *       ({@link IdleLogDetector}).
+ *   <li>The replica's entries keep the node's shared log from shrinking, although the log is too large and receives
+ *       hardly any writes ({@link IdleLogDetector}).
  * </ul>
  *
- * <p>A replica's applied index at the start of reclaiming is called the replica's <em>target</em>. Reclaiming ends when
- * the replica has deleted all checkpoints before the target and all log entries up to the target.
+ * <p>When a replica starts to reclaim disk space, it notes the index of its last applied log entry. This index is
+ * called the <em>target</em>. The replica has finished when it has deleted all checkpoints older than the target, and
+ * its log up to the target.
  *
- * <p>A replica normally keeps two checkpoints and the log after the older checkpoint, in case the newer checkpoint is
- * damaged. To free disk space, the replica would have to replace both checkpoints with new ones. An idle replica cannot
- * simply do so: two checkpoints need different log indexes, and the log of an idle replica does not advance.
+ * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged. Both
+ * checkpoints may contain deleted data, so freeing the space takes two new checkpoints.
+ *
+ * <p>An idle replica cannot simply write two new checkpoints. Each checkpoint needs its own log index, and an idle
+ * replica's log does not advance.
  *
  * <p>How an idle replica frees disk space depends on its Raft group:
  *
@@ -59,8 +62,8 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Determines the smallest deletion that justifies a checkpoint to free disk space. That size is
-     * {@link CheckpointPolicy#minimumBytes} divided by this number.
+     * A small deletion is not worth a checkpoint to free disk space. The deleted data must exceed 1/32 of
+     * {@link CheckpointPolicy#minimumBytes}.
      */
     private static final int MINIMUM_SHRINKAGE_DIVISOR = 32;
 
@@ -125,8 +128,9 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Reports the sizes of the replica's checkpoints to the {@link ShrinkDetector}. The detector may never have seen
-     * the data at those sizes, because a checkpoint may date from before a restart or come from another replica.
+     * Tells the {@link ShrinkDetector} how large the replica's checkpoints are, so that it knows how large the data
+     * once was. The detector may not have seen that size itself. A checkpoint may date from before a restart, or may
+     * come from another replica.
      */
     private static void noteCheckpoints(Replica replica, List<Snapshot> kept) {
         if (kept.isEmpty() || kept.get(0).index() == replica.newestIndex) {
@@ -143,8 +147,8 @@ final class SpaceReclaimer {
      * should be freed still contain entries that the replica has already applied.
      */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
-        // The replica and the log disagree about the first index while a compaction is being written. That compaction
-        // may already free the files, so the replica then does not count as an obstacle.
+        // Return false while a compaction of the replica's log is being written to disk, because that compaction may
+        // already free the files. During a compaction, the replica and the log report different first indexes.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
                 && status.firstIndex() <= status.appliedIndex();
@@ -154,8 +158,8 @@ final class SpaceReclaimer {
      * Schedules a second checkpoint as a fallback, if damage to the replica's only checkpoint would be unrecoverable.
      * That is the case if the replica is the only voter of its group and has no log entries from before the checkpoint.
      *
-     * <p>A shard that a split has just created has only one checkpoint and no earlier log. If the checkpoint were
-     * damaged, the new shard could be rebuilt only from the original shard's log. That log may soon be discarded.
+     * <p>For example, a shard that was just split off has one checkpoint and no earlier log. The only other source of
+     * its data is the log of the shard that was split, and that log may soon be discarded.
      */
     private static void requireFallback(Replica replica) {
         ReplicaStatus status = replica.group.status();

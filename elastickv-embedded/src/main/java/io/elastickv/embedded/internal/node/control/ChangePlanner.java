@@ -51,8 +51,8 @@ final class ChangePlanner {
     record Change(MemberChange change) implements Step {}
 
     /**
-     * The result for a requested membership change when the leader has no step to take at the moment. The result tells
-     * whether the change is complete, impossible or still pending.
+     * The outcome of a requested membership change for which the leader has nothing to do right now. The change is
+     * complete, impossible or still pending.
      *
      * @param done whether the change is complete
      * @param impossible whether the change can never succeed
@@ -180,8 +180,10 @@ final class ChangePlanner {
      * Returns requests to create this shard's replicas on the nodes that may have missed the split that created the
      * shard.
      *
-     * <p>A node misses a split if it installs a later snapshot of the parent shard instead of applying the split entry.
-     * The leader suspects this case if a node is reachable but the node's replica has never responded. Only the node
+     * <p>A node normally creates its replica of the new shard when it applies the parent shard's split entry. A lagging
+     * node may skip that entry by installing a later snapshot, and then creates no replica.
+     *
+     * <p>The leader suspects a missed split if a node is reachable but its replica has never responded. Only the node
      * itself knows whether the replica is really missing.
      *
      * @param first the shard's configuration at the time of the split

@@ -51,15 +51,16 @@ final class ChunkTransfer {
     private static final long STALLED_NANOS = 30_000_000_000L;
 
     /**
-     * After the first copy of all slots, the transfer sends the keys that have changed in the meantime. If this backlog
-     * does not shrink within this number of sent parts, the transfer stops trying to catch up.
+     * The number of parts that the transfer sends between two checks of its backlog. The backlog consists of the keys
+     * that have changed since they were copied. If the backlog has not shrunk since the previous check, the transfer
+     * stops trying to catch up.
      */
     private static final int CATCH_UP_PARTS = 8;
 
     /**
-     * The approximate number of different byte counts that the progress text reports. The placement driver, which
-     * coordinates merges, treats each new text as progress. The driver remembers only a limited number of texts, so the
-     * byte count is rounded.
+     * The approximate number of steps in which the progress text counts the bytes sent. The count is rounded to these
+     * steps so that a transfer produces few different texts. The merge's coordinator (the placement driver) detects
+     * progress by comparing the texts, and can remember only a limited number of them.
      */
     private static final int PROGRESS_STEPS = 1_000;
 
@@ -209,8 +210,8 @@ final class ChunkTransfer {
      * Once given up, the slots are unavailable until the remaining data has arrived.
      */
     private void giveIfSmall(long remainingBytes) {
-        // Allow slightly more than mostBytes. Otherwise, with the smallest setting of mostBytes, a single changed value
-        // of the maximum size would exceed the limit.
+        // Allow slightly more than mostBytes. If mostBytes has its smallest setting, one value of the maximum size
+        // already exceeds mostBytes. A single write of such a value must not make the transfer fail.
         if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
             give();
         } else {
@@ -300,9 +301,9 @@ final class ChunkTransfer {
 
     private void retry(String why) {
         problem = why;
-        // The target shard's leader may have changed, so ask the local replica of the target shard. The placement
-        // driver, which coordinates the merge, reports a new leader only to the source shard's leader. This node may no
-        // longer lead the source shard.
+        // The target shard may have a new leader, so look the leader up in this node's replica of the target shard.
+        // This node cannot count on being told. The merge's coordinator tells only the source shard's current leader,
+        // and this node may have lost that leadership.
         String leader = context.owners().leaderOf(target.shard());
         if (leader != null) {
             target = target.at(target.shard(), leader);

@@ -186,8 +186,8 @@ public final class ControlProtocol extends ControlClient {
      * Asks {@code leader} to delete the data of the slots that its shard has handed to another shard in a merge.
      * Returns null if the leader does not respond.
      *
-     * <p>The parameter {@code epoch} identifies the slots to delete. A shard's epoch is a version number that grows
-     * whenever the shard's slots change. Pass the epoch that began when the shard gave up the slots.
+     * <p>{@code epoch} tells the shard which handover is meant. A shard's epoch is a counter that grows whenever the
+     * shard's slots change. Pass the value that the counter had right after the shard gave up the slots.
      */
     public @Nullable Answer drop(String leader, int shard, long epoch, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard).putLong(epoch));

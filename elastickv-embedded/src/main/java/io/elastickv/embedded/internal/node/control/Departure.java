@@ -13,9 +13,8 @@ import java.nio.ByteBuffer;
  * leaderships. Without the announcement, the placement driver, which balances the leaders, would move the leaderships
  * back to this node while the node is still reachable.
  *
- * <p>Nodes that run an earlier release of Elastickv ignore the announcement that this node is closing. A leader on such
- * a node still cannot transfer its leadership to this node. Every leader asks the target node before a transfer, and a
- * closing node refuses. Thread-safe.
+ * <p>A node of an earlier release ignores the announcement, and may try to transfer a leadership to the closing node.
+ * The attempt does no harm, because a leader always asks before a transfer, and a closing node refuses. Thread-safe.
  */
 public final class Departure {
 

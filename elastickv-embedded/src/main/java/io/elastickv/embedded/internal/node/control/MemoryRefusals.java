@@ -32,8 +32,8 @@ final class MemoryRefusals {
     /**
      * Records a refusal.
      *
-     * @param restores whether the replica was meant to replace a replica that the node has lost. No caller is waiting
-     *     for such a replica, so the refusal is logged instead of being returned
+     * @param restores whether the refused replica was meant to replace one that the node has lost. If true, the refusal
+     *     is also logged as a warning, because no caller is waiting for this replica
      */
     synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
         refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reserves memory for new replicas. Before a shard's leader creates a replica on a node, the leader asks the node to
- * reserve memory for the replica. The amount is called the replica's footprint. The reservation shrinks as the data
- * arrives, and ends when the replica is complete or has been removed. Thread-safe.
+ * reserve the replica's expected size (its footprint). As the replica's data arrives, the reservation shrinks. The
+ * reservation ends when the replica is an up-to-date voter, or has been removed. Thread-safe.
  *
  * <p>The node that is to receive a replica decides on the memory reservation itself, based on its current memory use.
  * The node is therefore protected even if the placement planner chose the node from outdated memory reports. The node
@@ -110,8 +110,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     }
 
     /**
-     * Asks a node to reserve enough memory for its replica of a shard to grow to the size {@code footprint}. If the
-     * replica has already caught up, the node only checks that enough memory is free.
+     * Asks {@code node} to reserve memory so that its replica of {@code shard} can grow to the size {@code footprint}.
+     * For a replica that has already caught up with its leader, the node only checks that enough memory is free.
      */
     static void request(
             ReplicaChanges.Calls calls,

@@ -32,8 +32,8 @@ final class MergeTarget {
     static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
 
     /**
-     * The number of parts from which an unfinished copy of slots is protected against replacement by another sender.
-     * For a copy with fewer parts, starting again is cheaper than waiting for the first sender.
+     * A merge copies slots in parts. Once this many parts have arrived, a second sender must wait for the first sender
+     * instead of restarting the copy. With fewer parts, restarting is cheaper than waiting.
      */
     private static final int PROTECTED_PARTS = 8;
 
@@ -57,8 +57,11 @@ final class MergeTarget {
     }
 
     /**
-     * Proposes a command that the source shard has sent. A {@link CopyPart} is refused if the target shard does not
-     * hold the preceding parts, in which case the source shard must start a new attempt.
+     * Proposes a command of a merge to the Raft group of {@code shard}. The command comes from a replica of the merge's
+     * source shard.
+     *
+     * <p>The parts of a copy must arrive in order. If an earlier part is missing, a {@link CopyPart} is refused, and
+     * the sender must start the copy again.
      *
      * @param command the encoded command; this method takes ownership of the array
      */
@@ -75,8 +78,9 @@ final class MergeTarget {
             } else if (decoded instanceof AbsorbSlots slots) {
                 propose(shard, command, answer, host -> check(host, slots), ABSORBED);
             } else if (decoded instanceof GiveSlots) {
-                // This node leads the source shard of the merge. A former leader of that shard has finished copying the
-                // slots, and now asks this node to propose that the shard give up the slots.
+                // Here this node acts as the leader of the merge's source shard, not of the target shard. The sender
+                // has finished copying the slots, but is no longer the source shard's leader. So the sender asks this
+                // node to propose the command that gives up the slots.
                 propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
             } else if (decoded instanceof DiscardCopy) {
                 propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
@@ -127,9 +131,9 @@ final class MergeTarget {
             // the new attempt at once, because the source shard may already have stopped serving the slots.
             return null;
         }
-        // The unfinished copy comes from a former leader of the source shard, which may still be sending. Let a copy
-        // that is well advanced continue. If every new leader restarted the copy, frequent elections would keep a large
-        // range of slots from ever arriving.
+        // The source shard has a new leader that wants to restart the copy, but the former leader may still be sending.
+        // If the former leader's copy is well advanced, let it continue. Otherwise every election would restart the
+        // copy, and with frequent elections a large copy would never finish.
         long idleMillis = host.group().clockMillis() - copy.lastPartMillis();
         return copy.id().epoch() == id.epoch()
                         && copy.parts() >= PROTECTED_PARTS

@@ -12,10 +12,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>A node cannot simply delete a replica that looks like an orphan. The node does not know whether the membership was
  * committed after all. If it was, the group may have relied on the replica's data.
  *
- * <p>Each new replica is created for a specific version of the Raft configuration (see
- * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). If the group reaches that version without the
- * replica, the replica can never be added. A node may therefore delete the replica after receiving a committed
- * configuration that meets two conditions:
+ * <p>A replica is created to be added in one specific version of the Raft configuration, such as version 7 (see
+ * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). If version 7 is committed without the replica,
+ * the replica can never be added.
+ *
+ * <p>A node may delete a replica after receiving a committed configuration that meets two conditions:
  *
  * <ul>
  *   <li>The configuration has the version for which the replica was created, or a later version.
@@ -48,8 +49,9 @@ final class OrphanReplicas {
      * Records a report that {@code node} has an orphan. An orphan is a replica that looks for a leader but is not a
      * member of the group.
      *
-     * <p>Returns true each time the reports about an orphan have continued for another {@link #ORPHAN_AFTER_NANOS}.
-     * After the group has excluded the orphan (see {@link #told}), always returns false.
+     * <p>Returns true when the orphan has been reported for {@link #ORPHAN_AFTER_NANOS}, and the timer then starts
+     * again. A result of true tells the caller to exclude the orphan from the group. Once {@link #told} has recorded
+     * the exclusion, the result is always false.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
@@ -65,9 +67,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the group has committed a configuration without the leftover replica on {@code node}. The node may
-     * now delete the replica. From now on, {@link #isLasting} returns false for the replica, however long the deletion
-     * takes.
+     * Records that the group has committed a configuration that excludes the leftover replica on {@code node}. That
+     * node will now delete the replica. Until then, {@link #isLasting} returns false for the replica, so that the
+     * replica is not excluded a second time.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -63,9 +63,9 @@ final class OwnershipChanges {
     }
 
     /**
-     * Raises the shard's epoch, which is the version number of the shard's slot ownership. Afterwards, the shard
-     * rejects every ownership change that expects {@code expectedEpoch}. The rejection also covers changes that are
-     * still in flight, and changes that are in the log but not yet applied.
+     * Cancels the shard's pending splits and merge steps by raising the shard's epoch, which is the version number of
+     * its slot ownership. Every pending change that still expects {@code expectedEpoch} is then rejected, whether it is
+     * in flight or in the log but not yet applied.
      */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
         onLeader(

@@ -69,9 +69,9 @@ public final class OwnershipProtocol {
     /**
      * A request to give slots away. See {@link io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots}.
      *
-     * @param leader the leader of the target shard {@code to}. The slots' data is sent to this leader immediately,
-     *     because the slots are unavailable until the data arrives. If {@code leader} is empty, the data is sent later,
-     *     in response to a separate {@link Absorb} request
+     * @param leader the leader of the target shard {@code to}, or an empty string. If a leader is given, the source
+     *     shard sends it the slots' data immediately, which keeps the slots' downtime short. With an empty string, the
+     *     source shard waits for a separate {@link Absorb} request
      */
     public record Give(int shard, long expectedEpoch, long epoch, int first, int last, int to, String leader) {
 
@@ -107,7 +107,7 @@ public final class OwnershipProtocol {
      *
      * @param shard the source shard
      * @param to the target shard
-     * @param epoch the version of the source shard's slot ownership in which the slots were given away
+     * @param epoch the version number that the source shard's slot ownership got when the shard gave the slots away
      * @param leader the leader of the target shard
      */
     public record Absorb(int shard, int to, long epoch, int first, int last, String leader) {

@@ -44,16 +44,16 @@ public final class ReadinessCheck {
 
     private final String self;
     /**
-     * Creates a health tracker for each Raft group. The function's argument is true if the checked node stores no data.
-     * The function returns an empty map until the cluster has formed.
+     * Returns a new health tracker for each Raft group, by group ID. The map is empty until the cluster has formed. The
+     * argument tells whether the node to be checked is storage-less (stores no data).
      */
     private final Function<Boolean, Map<Integer, GroupHealth>> trackers;
 
     private final Router router;
     private final ControlClient control;
     /**
-     * The Raft groups for which this node passed the check when the group's leader last responded. The node passes if
-     * its replica has caught up, or if the node needs no replica of the group.
+     * The Raft groups in which this node was ready, according to the last response from each group's leader. The node
+     * is ready in a group if its replica has caught up, or if it needs no replica of that group.
      */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
@@ -117,8 +117,8 @@ public final class ReadinessCheck {
     /**
      * Returns the reason why {@code node} lacks a complete replica of the group, or null if nothing is missing.
      *
-     * <p>If the group's leader does not respond, the local node relies on the result of the previous check. A local
-     * replica that had caught up then still counts as caught up. The assumption is safe, because a running node does
+     * <p>When this node checks itself and the group's leader does not respond, the result of the previous check is
+     * used. A replica that was up to date in the previous check still counts as up to date, because a running node does
      * not lose data.
      *
      * <p>Without the fallback to the previous check, the failure of one leader's node would make all other nodes report
@@ -154,8 +154,9 @@ public final class ReadinessCheck {
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
-        // Expect a replica on every node only if missing replicas will be created automatically (by the placement
-        // driver).
+        // If the cluster needs all its nodes to reach the wanted number of replicas, every node should have a replica.
+        // Require that only if automatic placement is on, because otherwise a missing replica is not created
+        // automatically.
         boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()

@@ -48,9 +48,8 @@ public final class ReplicaChanges {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaChanges.class);
     private static final long MAKE_TIMEOUT_NANOS = 5_000_000_000L;
     /**
-     * The number of calls of {@link #repair} between two checks for missing replicas. A replica is missing if a group
-     * member's node has not created the replica after a split. The check is infrequent, because the node may be about
-     * to create the replica without being asked.
+     * Only every fifth call of {@link #repair} looks for nodes that have not created their replica of a newly split-off
+     * shard. A node normally creates that replica by itself soon after the split, so there is no hurry.
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
@@ -397,9 +396,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node did not create a new replica, but answered with the ID (a ReplicaKey) of an old replica that the
-            // node still holds. The old replica may have been a member of the group before, so it must not be added
-            // again. The node deletes the old replica after receiving the group's current configuration.
+            // The node was asked for a new replica, but answered with the ID of an old replica that it still holds. Do
+            // not add the old replica, because it may have been a member of the group before. The node will delete the
+            // old replica when it receives the group's current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

@@ -16,16 +16,18 @@ import java.util.WeakHashMap;
  * been compacted, the replica replays the whole log. The new replica therefore passes through earlier states of the
  * shard. If data has been deleted in the meantime, those states are larger than the current state.
  *
- * <p>This class remembers the largest size that a shard would reach while a new replica replays the shard's log. The
- * estimate falls when the shard writes its next checkpoint, because a replay then starts from that checkpoint. A shard
- * that has shrunk writes a checkpoint soon (ADR 0040). Thread-safe.
+ * <p>For each shard, this class remembers the largest size since the shard's newest checkpoint, because a new replica's
+ * replay starts there. If the shard has shrunk, the estimate stays high until the next checkpoint. A shard that has
+ * shrunk writes that checkpoint soon (ADR 0040). Thread-safe.
  */
 final class ReplicaFootprints {
 
     /** The bytes of an entry in a checkpoint beyond its key and value. */
     private static final long CHECKPOINT_ENTRY_BYTES = 24;
 
-    /** The largest memory use of a replica since the log entry with the given index. */
+    /**
+     * The largest size, {@code footprint}, that a replica has had since it applied the log entry {@code sinceIndex}.
+     */
     private record Peak(long sinceIndex, Footprint footprint) {}
 
     private final Map<ShardHost, Peak> peaks = new WeakHashMap<>();
@@ -36,7 +38,10 @@ final class ReplicaFootprints {
         return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
-    /** Returns the data of a range of slots that a replica owns. Must be called on the replica's event loop. */
+    /**
+     * Returns the size of the replica's data in the slots {@code first} to {@code last}. Must be called on the
+     * replica's event loop.
+     */
     static Footprint ofSlots(ShardHost host, int first, int last) {
         ShardStore store = host.stateMachine().store();
         Footprint whole = current(host);
@@ -46,8 +51,8 @@ final class ReplicaFootprints {
     }
 
     /**
-     * Measures a replica's current size, and returns the most data that a new copy of the replica would hold while
-     * catching up.
+     * Returns the largest size that a new replica of this shard would reach while catching up. Each call also measures
+     * the current size of {@code host}, and includes that size in the estimate.
      */
     synchronized Footprint peak(ShardHost host) {
         ReplicaStatus status = host.group().status();

@@ -142,8 +142,9 @@ public final class ShardWarmUp {
     }
 
     /**
-     * Returns keys whose slots lie just before or after a split point. A shard uses one off-heap map for each range of
-     * slots, so keys in few ranges need only a few maps.
+     * Returns the keys for the warm-up. Their slots all lie close to the points at which the scratch shard is split.
+     * Keeping the slots close together means that only a few maps are needed, because a shard uses one off-heap map for
+     * each range of slots that has keys.
      */
     private static List<byte[]> keys() {
         List<byte[]> keys = new ArrayList<>();

@@ -40,8 +40,9 @@ public final class SlotMoves {
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
-     * An epoch (version number of slot ownership) that no shard ever has. It serves as the expected epoch of a command
-     * that only describes slots which the shard has already given away.
+     * A placeholder for the expected epoch (the version of a shard's slot ownership) in a {@link GiveSlots} command. No
+     * shard ever has this epoch. The placeholder is used when the slots are already given away, and the command object
+     * merely describes which slots to send.
      */
     private static final long NO_EPOCH = -1;
 
@@ -61,9 +62,9 @@ public final class SlotMoves {
      * @param pieceBytes the preferred amount of data in one log entry. Before cluster version 3, this is also the
      *     preferred amount of data that one merge step moves
      * @param chunkBytes the preferred size of a chunk from cluster version 3 on
-     * @param mostBytes the maximum amount of data that may still be unsent when the source shard stops serving the
-     *     slots of a merge step. Before cluster version 3, no data is sent in advance, so a slot that is larger than
-     *     this limit cannot be moved
+     * @param mostBytes limits the data to be sent while slots are unavailable. The source shard gives up the slots only
+     *     if at most this much of their data is still unsent. Before cluster version 3, all data is sent after the
+     *     slots are given up, so a slot above this size cannot be moved
      * @param sessionsBytes the maximum size of the results that the shard's client sessions keep for retries. Every
      *     merge step sends these results along with the slots' data
      * @param commandBytes the maximum size of a log entry and of a message
@@ -159,9 +160,9 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Refuse to merge under cluster version 1. In that version, all data of one merge step must fit into a
-            // single log entry. Measuring the slots now cannot guarantee that the data will fit, because log entries
-            // that are not applied yet may add large values to the slots.
+            // Cluster version 1 requires all data of a merge step to fit into one log entry, and this method cannot
+            // guarantee that. Writes that are not applied yet could add large values after the slots are measured. So
+            // merges have to wait for version 2.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -174,8 +175,8 @@ public final class SlotMoves {
                     + " bytes of results for retries, which is too much to move");
         }
         if (version.isAtLeast(ClusterVersion.THIRD)) {
-            // Every merge step also sends all client sessions of the shard. Move enough data per step that the sessions
-            // are only a small part of what is sent.
+            // Each merge step has a fixed overhead, because it sends all client sessions of the shard. If the sessions
+            // are large, make the step larger too: twice the size of the sessions, up to mostBytes.
             long chunkBytes = Math.min(sizes.mostBytes(), Math.max(sizes.chunkBytes(), 2 * bytes));
             return Answer.done(Integer.toString(Math.max(first, machine.measure(chunkBytes, Long.MAX_VALUE))));
         }
@@ -196,9 +197,9 @@ public final class SlotMoves {
      * <p>From cluster version 3 on, most of the data is sent before the source shard gives up the slots. With an
      * earlier cluster version, the request is refused if the slots have grown too large for one merge step.
      *
-     * <p>This method sends the data right away, because the slots are unavailable until their data has arrived at the
-     * target shard. The placement driver, which coordinates the merge, later requests the same transfer by calling
-     * {@link #absorb}. This method does not wait for that call.
+     * <p>The slots are unavailable until their data has arrived at the target shard, so this method sends the data
+     * right away. It does not wait until the merge's coordinator (the placement driver) requests the data through
+     * {@link #absorb}.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
         owners.onLeader(request.shard(), host -> give(host, request, answer), () -> answer.accept(NOT_LEADER));
@@ -307,9 +308,9 @@ public final class SlotMoves {
         ShardStateMachine machine = host.stateMachine();
         if (!version.isAtLeast(ClusterVersion.SECOND)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
-            // A node that has just started may still assume cluster version 1, although the merge step was sized for a
-            // later version. The slots' data may then be far too large to read onto the heap, so ask the caller to
-            // retry later.
+            // This node assumes cluster version 1, but the merge step is too large for that version. If the node has
+            // just started, it may not have learned of a later version yet. The data could be far too large to read
+            // onto the heap, so ask the caller to retry later.
             answer.accept(Answer.later(
                     "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
             return;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Records which replicas a data directory holds. Each replica is listed with its {@link ReplicaKey}, which identifies
  * the replica in its Raft group. Immutable.
  *
- * <p>The record also covers the keys of removed replicas. A removed replica must never take part in its group again,
- * because the replica's votes and acknowledged log entries are lost.
+ * <p>The record also remembers the keys of removed replicas, so that these keys are never used again. A replica that
+ * reused a key would count as the same Raft member, but would lack that member's votes and acknowledged log entries.
  *
  * <p>In format 2, the file {@code replicas} has these lines:
  *
@@ -94,8 +94,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns whether {@code key} must not be used again for a replica of {@code shard}. A key is unusable after this
-     * directory has removed a replica of the shard whose {@link ReplicaKey#version} was the same or higher.
+     * Returns whether {@code key} is ruled out for a new replica of {@code shard}. Removing a replica rules out all
+     * keys up to a certain {@link ReplicaKey#version}. For example, after a removal with version 7, only keys with
+     * version 8 or higher may be used.
      */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);

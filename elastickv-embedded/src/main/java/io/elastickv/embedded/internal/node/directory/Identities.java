@@ -139,7 +139,8 @@ public final class Identities {
      * the message in which the member describes itself. The new directory counts as empty if the message contains no
      * {@link ClusterLayout}, because the directory has then never been part of a cluster.
      *
-     * @param heardOfFormer whether a node with the member's former directory is still alive, as far as this node knows
+     * @param heardOfFormer whether the member still appears to be running with its old directory. If true, the new
+     *     directory is not accepted
      * @return whether this call made the new directory the member's current directory
      */
     public synchronized boolean acceptReplacement(Hello hello, boolean heardOfFormer) {

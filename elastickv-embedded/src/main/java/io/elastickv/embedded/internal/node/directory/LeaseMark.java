@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time. The promise
  * must be kept even if the replica's node restarts.
  *
- * <p>If leader leases are still enabled after a restart, the replicas keep their earlier promises by refusing to vote
- * for a while. If leases have been disabled, the replicas would vote at once. The node must then wait at startup until
- * every possible promise has expired. The marker file tells the node that the wait is needed.
+ * <p>A node that restarts with leader leases enabled keeps its promises, because its replicas refuse to vote for a
+ * while after the start. A node that restarts with leases disabled lacks this protection, and must instead wait at
+ * startup until its promises have expired. The marker file tells that node that its previous run used leases.
  */
 public final class LeaseMark {
 
@@ -27,8 +27,9 @@ public final class LeaseMark {
      * The longest possible leader lease under any settings. During a lease, a replica has promised its leader not to
      * vote for another candidate.
      *
-     * <p>A restarted node assumes that every leader lease from before the restart expires within this time. A later
-     * library version must therefore not grant longer leases until all nodes know the longer limit.
+     * <p>After a restart, a node honors its earlier leases only for this long. If a later release granted longer
+     * leases, a restarted node of this release could vote too early. A later release may therefore use longer leases
+     * only once all nodes know the higher limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 

@@ -91,9 +91,8 @@ public final class Abandonment {
      * Starts periodic notices to the connected nodes. Each notice lists the clusters that this node has left. A
      * recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>This node periodically tells connected nodes which clusters it has abandoned, but only until this node enters
-     * a cluster. After that, nodes of other clusters can no longer connect to this node. {@link OtherClusters} then
-     * takes over notifying the remaining members of the abandoned clusters.
+     * <p>The notices stop when this node enters a cluster, because nodes of other clusters can then no longer connect
+     * to this node. From then on, {@link OtherClusters} notifies the nodes that are still in an abandoned cluster.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

@@ -153,9 +153,9 @@ public final class ClusterEntry {
     /**
      * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses.
      *
-     * <p>If a node from an unlisted address is contacting this node, the returned list is marked as incomplete. The
-     * contact suggests that the discovery is out of date. The discovery may then have missed a cluster of which this
-     * node is already a member.
+     * <p>The result is marked as incomplete if a node that is not in the list is contacting this node. The unlisted
+     * node suggests that the discovered addresses are out of date. The list could then be missing a whole cluster of
+     * which this node is already a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -308,12 +308,12 @@ public final class ClusterEntry {
     }
 
     /**
-     * Returns a function that supplies peer addresses to a node that is already a member. If the user has configured a
-     * discovery function, the result is that function.
+     * Returns the function with which a member of the cluster looks for further addresses of its peers. The result is
+     * the user's discovery function, if one is configured.
      *
-     * <p>If the configuration has no discovery function, the returned function supplies the configured seed and join
-     * addresses. The addresses of the members in {@code known} are left out. If no address remains, this method returns
-     * null. The remaining addresses are worth trying, because a member may have moved or may have several addresses.
+     * <p>Without a discovery function, the result supplies those seed and join addresses at which {@code known} lists
+     * no member. A member may have moved to such an address, or may have it as a second address. If there are no such
+     * addresses, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

@@ -101,9 +101,9 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // Another node may have the same name as this node. Do not count such a node's answer that it is in
-                    // no cluster. The founder of a new cluster is configured by name, so both nodes could otherwise
-                    // consider themselves the founder and create two clusters.
+                    // The responder is in no cluster. Count the answer only if the responder's name differs from this
+                    // node's name. The node that may found a cluster is chosen by name, so two nodes with that name
+                    // could otherwise each found a cluster.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

@@ -52,9 +52,9 @@ import org.slf4j.LoggerFactory;
  * node must not form a new cluster. Asking the seeds (the configured initial members) is not enough, because the node
  * may be known only to members that joined later.
  *
- * <p>The members of an existing cluster keep trying to contact a lost node at its old address. A node with an empty
- * directory therefore waits briefly for such a contact before offering to form a new cluster. The node makes no offer
- * while another node reports it as a current or former member of an existing cluster.
+ * <p>A node that has lost its data can still find its cluster, because the members keep trying to contact the node's
+ * old address. Every node with an empty directory therefore listens briefly before it offers to form a new cluster. The
+ * node makes no offer while any cluster reports the node as a current or former member.
  *
  * <p>If the initial members were started with conflicting settings, each member logs the conflict and waits. The
  * members do not fail, because one member's mistake must not stop the others. When the misconfigured member restarts
@@ -71,9 +71,8 @@ final class Formation {
      * The number of calls to {@link #poll} that this node waits before offering to form a new cluster. The wait lets a
      * node that has lost its data find out that it is still a member of an existing cluster.
      *
-     * <p>A short wait is enough to hear from an existing cluster. The cluster's members try to contact this node at
-     * least every 300 ms. At most 100 ms after a contact, this node's next poll asks the contacting member which
-     * cluster the member belongs to.
+     * <p>About 400 ms are enough to hear from an existing cluster. The members try to contact this node at least every
+     * 300 ms. Within another 100 ms, this node asks the caller which cluster it belongs to.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -107,9 +106,8 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of the nodes whose existing cluster already knows this node. Such a cluster has either removed this
-     * node, or has recorded this node with a different data directory than the current directory. The addresses need
-     * not be in this node's seed list.
+     * The addresses of nodes whose cluster has this node as a current or former member. Such a cluster has either
+     * removed this node, or knows this node with a different data directory. The addresses need not be seeds.
      */
     private final Set<String> remembering = new TreeSet<>();
 
@@ -212,12 +210,12 @@ final class Formation {
      *
      * <ul>
      *   <li>This node currently offers to form a new cluster.
-     *   <li>The receiver's cluster knows this node as a current or former member. That cluster needs the description to
-     *       recognize this node's new data directory.
+     *   <li>The receiver is in a cluster that has this node as a current or former member. The receiver needs the true
+     *       description to learn that this node has a new data directory.
      * </ul>
      *
-     * <p>If this node neither offers to form a cluster nor is known to the receiver's cluster, the hello claims that
-     * this node stores no data. The claim keeps the receiver from forming a cluster with this node.
+     * <p>In all other cases, the hello pretends that this node stores no data, so that the receiver does not form a
+     * cluster with this node.
      */
     private synchronized Hello helloTo(PeerAddress address) {
         return isOffering() || remembering.contains(address.toString()) ? self : guest;
@@ -370,9 +368,9 @@ final class Formation {
     }
 
     /**
-     * Records that a seed (a configured initial member) already belongs to a cluster that does not include this node.
-     * One such report may only mean that the seed is misconfigured. This node therefore gives up on forming or joining
-     * a cluster only after a majority of the seeds have made such a report.
+     * Records that {@code seed}, one of the configured initial members, is already in a cluster that does not include
+     * this node. A single seed may just be misconfigured, so this node keeps waiting. This node gives up only when a
+     * majority of the seeds are in such a cluster.
      */
     private void rejectedBy(PeerAddress seed, String why) {
         boolean most;

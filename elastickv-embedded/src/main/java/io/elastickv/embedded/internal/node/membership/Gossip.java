@@ -85,8 +85,8 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // Two processes use the sender's node name, and this node's periodic status messages go to the other
-                // process. The sender receives no periodic status, so always put the full status into the response.
+                // The sender has the same node name as another process, and this node sends its periodic status only to
+                // that other process. This response is the sender's only way to get the status, so always include it.
                 responder.reply(own().encode());
                 return;
             }

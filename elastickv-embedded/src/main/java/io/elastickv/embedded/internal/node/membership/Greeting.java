@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If this node has ever been a member of a cluster, every response names that cluster. The rule applies even right
  * after a restart, while the node is still recovering its replicas. Thread-safe.
  *
- * <p>If a member's response named no cluster, members that have lost their data directories would take the responder
- * for a new node. Those members would then form an empty cluster in place of the existing cluster.
+ * <p>Naming the cluster protects its data. Suppose that some members have lost their data directories, and a restarting
+ * member answered them without naming the cluster. They would take that member for a new node, and would form a new,
+ * empty cluster in place of the existing one.
  */
 final class Greeting {
 
@@ -61,9 +62,9 @@ final class Greeting {
      * Records that this node is joining a cluster. From then on, the node's {@link Hello} messages state that the node
      * stores data.
      *
-     * <p>Before this call, a node without a cluster may claim to store no data. The claim keeps other nodes from
-     * forming a cluster with the node. A joining node must drop the claim, because the contacted nodes may have no
-     * cluster yet. They may need the joining node in order to form their cluster.
+     * <p>Until this call, a node without a cluster may pretend to store no data, so that other nodes do not form a
+     * cluster with it. A joining node must stop pretending. The nodes that it contacts may still be forming their
+     * cluster, and may need this node as a member.
      */
     void joins() {
         joins = true;

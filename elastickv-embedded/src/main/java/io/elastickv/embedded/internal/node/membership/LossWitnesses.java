@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The node that received
  * the operator's request cannot decide alone, because that node may itself be cut off from the network.
  *
- * <p>A surviving node that supports only cluster version 2 (an older feature level) cannot report which members it is
- * connected to. For such a node, this class uses the node's status message instead. The message shows for which Raft
- * groups the node knows a leader.
+ * <p>Each surviving node normally reports which members it is connected to. A node of an older release (cluster version
+ * 2) cannot send that report. For such a node, this class uses the node's status message, which shows the Raft groups
+ * for which the node knows a leader.
  *
  * <p>A known leader can disprove the claim that certain nodes are lost. Suppose that a Raft group has no majority
  * without those nodes. If the nodes were really lost, the group could have no leader. So if a surviving node knows a
@@ -31,7 +31,8 @@ final class LossWitnesses {
     /**
      * A reason not to accept the claim.
      *
-     * @param refutes true if a survivor contradicts the claim, false if the survivors cannot confirm it yet
+     * @param refutes true if a surviving node has evidence that a supposedly lost node is alive. False if the loss is
+     *     merely not confirmed yet
      */
     record Objection(boolean refutes, String text) {}
 

@@ -141,8 +141,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // If this node does not know a voter's node, the voter counts as lost even though the operator has not
-                // declared it lost. The surviving nodes must confirm the loss of such a voter too.
+                // A voter on a node that is missing from this node's member list is also treated as lost, although the
+                // operator did not name it. Have the surviving nodes confirm the loss of these voters too.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);
@@ -262,10 +262,9 @@ public final class LostMajorities {
      * not synced to disk. {@code lost} is the number of voters that are gone. {@code forgetful} is the number of
      * remaining voters that may have lost unsynced entries.
      *
-     * <p>A group may be unable to elect a leader even though a majority of the voters remains. Suppose that the voters
-     * with complete logs would be a majority together with the voters that are gone, but are no majority alone. The
-     * voters that are gone may then still have the missing entries, so the remaining voters would wait for them
-     * forever.
+     * <p>A remaining majority is not always enough. For example, take three voters: A is gone, B may have lost unsynced
+     * entries, and C has a complete log. B and C are a majority. However, A may still have entries that B has lost, so
+     * B and C would wait for A forever.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;
@@ -274,7 +273,8 @@ public final class LostMajorities {
     }
 
     /**
-     * Returns whether the member's node still uses the data directory in which this member of the group was created.
+     * Returns whether the replica with the Raft member ID {@code member} still has its data. The result is false if the
+     * replica's node has since lost its data directory or left the cluster.
      */
     private boolean isThere(String member) {
         String nodeId = membership.identities().nodeIdOf(MemberId.node(member));

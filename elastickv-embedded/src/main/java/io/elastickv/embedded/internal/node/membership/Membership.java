@@ -231,8 +231,8 @@ public final class Membership implements Greeting.Members {
      *   <li>No shard has a reachable majority of replicas.
      * </ul>
      *
-     * <p>One possible cause of being cut off is a cluster that was founded by mistake (see {@link Abandonment}). The
-     * initial members may have left that cluster without being able to notify this node.
+     * <p>For example, this node is cut off if its cluster was founded by mistake and the initial members have left
+     * without reaching this node. See {@link Abandonment}.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();

@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The new cluster is empty or was founded less than a minute ago.
- *   <li>This node's discovery (its source of peer addresses) lists a node of the old cluster, or the old cluster is
- *       serving requests again.
+ *   <li>The old cluster is still in use. Either the old cluster is serving requests again, or one of its nodes appears
+ *       in this node's discovery (the source of peer addresses).
  * </ul>
  *
  * <p>The node leaves its new cluster only if the old cluster is listed by the discovery or is serving requests. Without
@@ -104,8 +104,9 @@ public final class OtherClusters {
      *
      * <ul>
      *   <li>This node founded {@code own} with its current data directory.
-     *   <li>{@code other} has a member with this node's name and address, but with another data directory. If
-     *       {@code anyAddress} is true, the address is not compared.
+     *   <li>{@code other} knows this node with a different data directory. To count as this node, a member of
+     *       {@code other} must have the same name. The member must also have the same address, unless
+     *       {@code anyAddress} is true.
      * </ul>
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {

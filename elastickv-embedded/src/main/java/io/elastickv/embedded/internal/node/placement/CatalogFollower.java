@@ -220,9 +220,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // This node was removed from the cluster if the member list saved on disk contains the node but the new member
-        // list does not. The previously received member list is unsuitable for the comparison. If the node was removed
-        // while it was down, even the first list received after the restart lacks the node.
+        // Check whether the cluster has removed this node: the node was in the old member list, but is not in the new
+        // one. Take the old list from disk, not from the previous update. If the node was removed while it was down, no
+        // update since the restart has listed the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

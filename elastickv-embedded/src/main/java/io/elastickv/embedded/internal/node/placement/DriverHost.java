@@ -286,10 +286,9 @@ final class DriverHost implements AutoCloseable {
         DryRun run = driver.plan(clock.getAsLong());
         List<Plan.Step> steps = new ArrayList<>(run.catalog().operations());
         steps.addAll(run.shards().operations());
-        // The result lists the actions that the planner considered but skipped. For the catalog (the Raft group for
-        // cluster metadata), list a skipped action only if the action would have repaired the catalog's set of
-        // replicas. A skipped repair explains why the catalog lacks a replica, or why a node cannot leave the cluster
-        // yet.
+        // Report the actions that the planner considered but skipped. For shards, report all of them. For the Raft
+        // group that stores the cluster's metadata (the catalog), report only skipped repairs. These explain why the
+        // catalog lacks a replica, or why a node cannot leave the cluster yet.
         Stream<Plan.NotDone> notDone = Stream.concat(
                 run.catalog().notDone().stream().filter(not -> not.rule().isRepair()), run.shards().notDone().stream());
         return new PlanInfo(

@@ -37,9 +37,9 @@ final class JoinServer {
 
     /** Handles a join request. Returns immediately, and passes the response to {@code answer} later. */
     void answer(Join join, Consumer<Answer> answer) {
-        // The joining node may be an existing member that has lost its data directory. The code that recognizes such
-        // members handles Hello messages, with which restarted nodes introduce themselves. So first convert the join
-        // request to a Hello, and pass the Hello to that code.
+        // The joining node may be a member that has lost its data directory and returns with an empty one.
+        // Membership.greet handles that case, but takes a Hello message. So build a Hello from the join request, and
+        // call greet before answering.
         ClusterLayout known = membership.layout();
         Member former = known == null || !join.discovers() || !membership.isGone(join.name())
                 ? null

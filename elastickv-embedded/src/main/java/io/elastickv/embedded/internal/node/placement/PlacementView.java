@@ -134,9 +134,9 @@ public final class PlacementView {
 
     static NodeInfo describe(NodeInfo node, CatalogState state) {
         CatalogNode known = state.nodes().get(node.name());
-        // A node that has just joined may be marked as a member although the local copy of the catalog (the cluster's
-        // metadata) does not list the node yet. When the catalog changes, the local member list is updated slightly
-        // before the local copy of the catalog.
+        // A node that has just joined can already be a member but still be missing from this node's copy of the catalog
+        // (the cluster's metadata). The reason is that this node updates its member list slightly before that copy.
+        // Report such a node as JOINING.
         boolean isNewMember = known == null && node.member() && state.revision() > 0;
         if (known == null && !isNewMember) {
             return node;

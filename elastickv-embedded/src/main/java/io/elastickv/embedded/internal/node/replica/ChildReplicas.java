@@ -86,9 +86,9 @@ final class ChildReplicas {
      * <p>When a shard applies a split command, the node writes a log record that marks the split as committed. The
      * record must reach the log after the shard's entries, including the entry with the split command.
      *
-     * <p>The record that marks a split as committed cannot be written immediately. The event loop submits entries to
-     * the log only at the end of each iteration, but may apply an entry earlier. A record written immediately could
-     * therefore precede the split's own entry.
+     * <p>Writing the "split is committed" record immediately could put it into the log before the split entry itself.
+     * The event loop may apply an entry in the middle of an iteration, but passes its entries to the log only at the
+     * end of the iteration.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);

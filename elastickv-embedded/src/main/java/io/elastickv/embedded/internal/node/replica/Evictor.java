@@ -40,9 +40,9 @@ public final class Evictor {
     private static final long BYTES_OF_A_COMMAND = 8 << 20;
 
     /**
-     * The length of the pause after a scan for expired keys, as a multiple of the scan's duration. With this factor,
-     * scans use only 5 % of a processor. If keys expire faster than the scans delete them, the factor 1 is used
-     * instead, so that the scans catch up.
+     * After a scan for expired keys, the evictor pauses 19 times as long as the scan took. Scans therefore use only 5 %
+     * of a processor. If keys expire faster than they are deleted, the pause is only as long as the scan, so that the
+     * evictor catches up.
      */
     private static final int PAUSES = 19;
 

@@ -121,8 +121,8 @@ public final class LocalReplicas {
      * <p>If the data directory is new to the cluster, this method first stores the list of replicas that {@code layout}
      * assigns to this node. The caller must then store {@code layout} after this method returns.
      *
-     * @param known whether the directory already contained the layout, which means that it has been part of the cluster
-     *     before
+     * @param known whether this data directory has been part of the cluster before, and therefore already contained
+     *     {@code layout}
      * @throws IllegalStateException if the directory's files contradict each other, or a replica cannot be recovered
      * @throws java.io.UncheckedIOException if the replica list cannot be written
      */
@@ -131,9 +131,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // Save the replica list before telling a parent shard that its split-off child has a checkpoint. Replaying
-            // a split may have created a child replica that is not in the saved list yet, so that only the parent's log
-            // records the child. Once notified, the parent may truncate that log.
+            // Replaying a split may have created a replica of the new shard that is not in the saved replica list yet.
+            // The only record of that replica on disk is then the parent shard's log. Save the list now, before the
+            // parent shard is allowed to truncate its log.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -201,7 +201,8 @@ public final class LocalReplicas {
      *
      * <ul>
      *   <li>The local replica of the parent shard has not applied the split yet.
-     *   <li>The local replica of the parent shard skipped the split by installing a later snapshot.
+     *   <li>This node will never apply the split, because its replica of the parent shard has installed a snapshot from
+     *       after the split.
      * </ul>
      */
     private boolean isYetToBegin(int shard) {
@@ -262,10 +263,9 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is in this node's replica list, but never received its initial state from the split that
-            // created the shard. The local replica of the parent shard skipped the split by installing a later
-            // snapshot. The listed replica has therefore never voted or acknowledged an entry, so it can safely start
-            // empty and keep its member ID.
+            // The replica is listed, but has never run. It was to get its initial state from a split, but this node
+            // skipped the split by installing a later snapshot of the parent shard. A replica that has never run has
+            // not voted or acknowledged an entry. It can therefore safely start empty under the same member ID.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }

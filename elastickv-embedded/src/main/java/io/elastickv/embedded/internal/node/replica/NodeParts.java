@@ -121,9 +121,11 @@ public record NodeParts(
     }
 
     /**
-     * Returns the maximum number of log entries that a new replica may replay instead of fetching a new checkpoint. If
-     * the leader's disk has no room for a checkpoint, there is no limit. The shard can then still be moved off the full
-     * node.
+     * Returns how many log entries a new replica may replay to catch up. If the replica would need more, it fetches a
+     * new checkpoint from the leader instead.
+     *
+     * <p>There is no limit if the leader's last attempt to write a checkpoint failed, for example on a full disk. A
+     * shard can thus be moved off a full node, which could not supply a checkpoint.
      */
     private static long replayLimit(ShardStateMachine machine, ShardCheckpoints own) {
         return own.lastWriteFailed()
@@ -135,8 +137,8 @@ public record NodeParts(
      * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
      * result if the cluster version does not support the command.
      *
-     * <p>Read the cluster version from the data directory, because the catalog (the Raft group for cluster metadata)
-     * may be unavailable. The failure that lost the writes may also have left the catalog without a leader.
+     * <p>This method takes the cluster version from the data directory. The version normally comes from the Raft group
+     * for cluster metadata (the catalog), but the same crash may have left that group without a leader.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND

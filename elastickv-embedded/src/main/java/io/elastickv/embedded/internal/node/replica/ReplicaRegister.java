@@ -129,9 +129,9 @@ final class ReplicaRegister {
     }
 
     /**
-     * Gives the local replica of {@code shard} a new {@link ReplicaKey}, and saves the change durably. The new key
-     * looks as if the Raft configuration with the given {@code version} had added the replica. Returns the replica's
-     * new member ID.
+     * Gives the local replica of {@code shard} a new identity in its Raft group, and returns the new member ID. The
+     * replica gets the {@link ReplicaKey} that a new replica would get if it were added in configuration
+     * {@code version}. The change is durable.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -145,8 +145,8 @@ final class ReplicaRegister {
     }
 
     /**
-     * Durably removes the replica of {@code shard}. No later replica of the shard on this node may use a
-     * {@link ReplicaKey} whose version is {@code version} or lower.
+     * Durably removes the replica of {@code shard} from the list. If this node gets another replica of the shard later,
+     * that replica's {@link ReplicaKey#version} must be higher than {@code version}.
      */
     void remove(int shard, long version) {
         keep(held().without(shard, version));
@@ -174,8 +174,8 @@ final class ReplicaRegister {
      * Adds the local replica of a shard that a split has created to this node's replica list, in memory only.
      * {@link #save} makes the change durable.
      *
-     * @return false if the new shard's Raft group has no member in this data directory, or if the local replica of the
-     *     new shard was already removed
+     * @return whether the replica was added. The replica is not added if the split did not assign it to this data
+     *     directory, or if it has already been removed from this node
      */
     boolean admit(SplitOffs.Handed handed) {
         for (String member : handed.origin().members().members()) {
@@ -209,9 +209,9 @@ final class ReplicaRegister {
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // A replica of a split-off shard may never have received the data from the parent shard. Such a replica must
-        // not consider itself an initial member of the Raft group. The initial members can elect a leader among
-        // themselves, and a replica without the data must not take part in that election.
+        // The initial members of a split-off shard can elect a leader among themselves, so each of them must have the
+        // shard's data. If this replica never received the data from the parent shard, start it with an empty
+        // configuration. The replica then does not consider itself an initial member.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

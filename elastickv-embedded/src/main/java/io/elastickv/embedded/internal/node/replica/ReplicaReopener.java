@@ -185,9 +185,11 @@ final class ReplicaReopener {
      * Discards the replica's stored data, so that the replica fetches its whole state from the leader. Only the Raft
      * term and vote are kept.
      *
-     * <p>A replica must discard its data if the rest of the group has lost some of the replica's log entries and has
-     * continued without them. A crash during this method does no harm. After the restart, the replica loads its newest
-     * checkpoint, detects the same conflict, and calls this method again.
+     * <p>This method is needed when the rest of the group has lost some log entries and has continued without them,
+     * while this replica still has those entries.
+     *
+     * <p>A crash during this method does no harm. After the restart, the replica loads its newest checkpoint, notices
+     * again that it conflicts with the group, and calls this method again.
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(

@@ -22,10 +22,9 @@ import org.slf4j.LoggerFactory;
  * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
  * there are no writes. Thread-safe.
  *
- * <p>The client sessions are part of a shard's replicated state, which changes only through log entries. This class
- * therefore proposes a log entry that sets the session limits and expires the idle sessions. The first such entry is
- * proposed as soon as all members run a release that can apply it. Another entry follows whenever sessions have become
- * idle.
+ * <p>Client sessions are replicated state, so this class changes them by proposing a log entry. The entry sets the
+ * session limits and expires idle sessions. This class proposes the entry once as soon as all members support it, and
+ * again whenever sessions have become idle.
  *
  * <p>This class also cleans up after a merge that has stopped partway. It proposes a log entry that deletes the data
  * that the merge has already copied to the shard.

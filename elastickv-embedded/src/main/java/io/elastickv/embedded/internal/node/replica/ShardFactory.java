@@ -124,9 +124,9 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Record in the log that the split command is committed, before the new shard writes anything. After a
-                // restart, the node may find data of the new shard. The record then ensures that the node replays the
-                // original shard's log at least up to the split command.
+                // Before the new shard writes anything, record in the log that the split is committed. A restart
+                // replays the parent shard's log only as far as it is known to be committed. With this record, a
+                // restart that finds data of the new shard also replays the split that created the shard.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

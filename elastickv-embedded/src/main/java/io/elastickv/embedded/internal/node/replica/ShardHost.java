@@ -127,9 +127,9 @@ public final class ShardHost implements LocalShard {
     }
 
     /**
-     * Records that this replica is receiving the settings from the given revision of the catalog (the cluster's
-     * metadata). Returns whether the revision is newer than all revisions recorded before. Must be called on the
-     * control thread.
+     * Returns whether {@code revision} of the cluster's metadata (the catalog) is newer than every revision passed to
+     * this method before. If so, the caller should apply the settings of that revision to this replica. Must be called
+     * on the control thread.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;

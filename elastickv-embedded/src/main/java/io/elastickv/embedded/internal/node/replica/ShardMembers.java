@@ -116,8 +116,9 @@ public final class ShardMembers {
      * Checks whether a group with these members cannot elect a leader because too many voters have lost their data
      * directories. Returns a message that explains the problem, or null if the group does not have this problem.
      *
-     * @param unheard the nodes whose latest state this node does not know. The group may have moved to these nodes in a
-     *     later configuration. In that case the data still exists, and the operator need not restore a backup
+     * @param unheard the nodes from which this node has no current status. These nodes may hold newer replicas of the
+     *     group that this node does not know of. The message therefore advises restoring a backup only if this set is
+     *     empty
      */
     public static @Nullable String trouble(Configuration configuration, Identities identities, Set<String> unheard) {
         int remembering = 0;

@@ -201,9 +201,9 @@ public final class ShardRecovery {
         }
         Waiting missing = new Waiting();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
-            // The state machine is ahead of the log, because the log lacks the last applied entry. The state came from
-            // a snapshot or from a split, and the process ended before the log was updated. Make the log continue after
-            // the last applied entry.
+            // The state machine has applied an entry that is not in the log. This happens if the state came from a
+            // snapshot or a split, and the process ended before the log was updated. Reset the log so that it continues
+            // after the last applied entry.
             missing.batch.addBase(group, applied, appliedTerm);
         }
         if (splitIndex > 0
@@ -310,10 +310,9 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // The group's members at the start of the log are unknown, because no checkpoint was taken at exactly that
-        // index. Use the members from the loaded checkpoint instead, although that checkpoint is later. The
-        // substitution is safe. Raft would need the earlier members only if it truncated entries that the checkpoint
-        // covers, and those entries are committed.
+        // No checkpoint was taken exactly where the log starts, so the members at that point are unknown. Use the
+        // members from the later checkpoint that was loaded. Raft would need the earlier members only to roll back
+        // entries that this checkpoint covers. Those entries are committed, so they are never rolled back.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
@@ -322,9 +321,9 @@ public final class ShardRecovery {
      * method uses the newest earlier checkpoint that lists members. If no such checkpoint exists, the result is
      * {@code initial}.
      *
-     * <p>A checkpoint lists no members if the checkpoint was fetched from a replica that did not know the members. Such
-     * a replica had seen no membership change since the beginning of the log. The members from before the checkpoint
-     * therefore still apply.
+     * <p>A checkpoint without members comes from another replica that did not know the members. That replica would have
+     * learned the members from any membership change in the log. So there was no change, and the members from before
+     * the checkpoint still apply.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {

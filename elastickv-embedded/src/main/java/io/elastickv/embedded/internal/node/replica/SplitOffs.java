@@ -91,8 +91,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Reports that the node has finished replaying its logs at startup. From then on, each split submits a task to
-     * {@code later}. The task calls {@code by} with the ID of the new shard.
+     * Switches from startup, during which splits are replayed from the logs, to normal operation. From now on, each
+     * split calls {@code by} with the ID of the new shard. The call is scheduled through {@code later}.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;
@@ -108,8 +108,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         boolean here = later != null && proposer.isHere(parent.shardId(), child.appliedIndex());
         waiting.put(origin.shard(), new Handed(parent, origin, child, later != null, here));
         if (later == null) {
-            // The node is replaying its log at startup. The startup code will take the new shard's state from the map
-            // "waiting".
+            // This split is being replayed at startup, so notify no one. The startup code finds the new shard's state
+            // in the map "waiting".
             return;
         }
         ShardStateMachine.Ownership left = parent.ownership();
@@ -128,8 +128,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     public void ownerChanged(ShardStateMachine shard) {
         ShardStateMachine.Ownership now = shard.ownership();
         if (live != null && !now.slots().isEmpty()) {
-            // Report an empty list of replicas. This code does not know the shard's replicas, and the listener does not
-            // need them because the replicas have not changed.
+            // Only the shard's slots have changed, not its replicas. The listener therefore does not need the list of
+            // replicas, which is unknown here, so pass an empty list.
             listener.onOwnerChanged(new SplitListener.Owner(
                     shard.shardId(), now.epoch(), now.slots().ranges(), List.of()));
         }

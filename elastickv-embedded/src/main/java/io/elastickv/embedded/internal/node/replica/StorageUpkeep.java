@@ -90,8 +90,8 @@ public final class StorageUpkeep {
                 NativeHeap.trimIfWorthwhile();
             }
         } finally {
-            // Stop from time to time and let the next poll continue the work, because the set of shards may have
-            // changed in the meantime.
+            // Continue only until the next compaction is due, even if work remains. The next poll then resumes the work
+            // with a fresh list of shards, because shards may have been added or removed.
             if (more && !isCompactionDue()) {
                 submit(current, false);
             } else {
