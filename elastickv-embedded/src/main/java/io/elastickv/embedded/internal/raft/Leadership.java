@@ -110,8 +110,8 @@ public final class Leadership {
      * names one replica as the leader of the new group's first term. If the split named a different replica, this
      * replica campaigns instead, as in {@link #campaignAfterSplit()}.
      *
-     * <p>The caller must be the process that, as leader of the shard being split, appended the split command to the
-     * shard's log. If the node has restarted since that append, the node must not call this method.
+     * <p>Only the node that appended the split command, as leader of the original shard, may call this method. The node
+     * must not have restarted since that append.
      */
     public void leadAfterSplit() {
         if (!group.serves()) {

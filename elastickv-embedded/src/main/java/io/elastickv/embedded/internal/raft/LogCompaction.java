@@ -41,8 +41,8 @@ final class LogCompaction {
      * </ul>
      *
      * @param pressing whether the log urgently has to stop growing. If true, entries are discarded even if followers
-     *     still need them. If true and the newest checkpoint covers the whole log, the log is compacted up to that
-     *     checkpoint.
+     *     still need them. The newest checkpoint is then also used without verification, provided that it covers the
+     *     whole log.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();

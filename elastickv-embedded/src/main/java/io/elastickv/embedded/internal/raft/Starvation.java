@@ -30,9 +30,9 @@ final class Starvation {
     /**
      * How long the event loop still counts as starved of CPU time after a measurement has detected starvation.
      *
-     * <p>The result of a measurement is kept because the following measurements can miss the starvation. A thread may
-     * have to wait for a CPU when it returns from a blocking system call. That wait looks like part of the system call,
-     * so it is not counted as starvation.
+     * <p>Starvation is remembered for a while because a measurement can miss it. For example, a thread may wait for a
+     * CPU on its return from a blocking system call. That wait is indistinguishable from the call itself, so it is not
+     * counted.
      */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 

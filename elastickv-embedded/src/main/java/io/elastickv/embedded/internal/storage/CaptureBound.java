@@ -4,9 +4,9 @@ package io.elastickv.embedded.internal.storage;
  * The memory limit of a store snapshot. While a snapshot is open, the snapshot keeps the old version of entries that
  * change. If the old versions exceed the limit, the snapshot fails. This class is thread-safe.
  *
- * <p>After a snapshot has exceeded the limit, the limit doubles for the next snapshot, up to a maximum. Checkpoints are
- * written from snapshots, so with a fixed limit every checkpoint of a busy shard could fail. The shard's log would then
- * grow forever, because only a checkpoint allows the log to be truncated.
+ * <p>Each time a snapshot exceeds the limit, the limit doubles, up to a maximum. With a fixed limit, every snapshot of
+ * a busy shard could fail. The shard could then write no checkpoint, so its log could never be compacted and would grow
+ * forever.
  */
 public final class CaptureBound {
 

@@ -156,9 +156,9 @@ public interface ShardStore extends AutoCloseable {
      * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. If there is no such
      * slot, the result is greater than the store's last slot.
      *
-     * <p>The store records which slots hold the keys of each key group. A key group is one map or one kind of system
-     * key (see {@link ReservedKeys#groupLength}). If {@code prefix} starts with a group's prefix, the search skips the
-     * slots that hold no key of that group.
+     * <p>The store knows which slots hold keys of each map, and of each kind of system key (see
+     * {@link ReservedKeys#groupLength}). If {@code prefix} lies within one map, for example, the search skips all slots
+     * without keys of that map.
      */
     int nextSlot(int slot, byte[] prefix);
 
@@ -182,8 +182,9 @@ public interface ShardStore extends AutoCloseable {
     }
 
     /**
-     * Throws an exception if any slot up to {@code last} has been handed to another store. After skipping slots with
-     * {@link #nextSlot}, every thread except the apply thread must call this method.
+     * Throws an exception if any slot up to {@code last} has been handed to another store. A reader that has used
+     * {@link #nextSlot} must call this method afterwards, because a skipped slot may have moved in the meantime. The
+     * apply thread, which performs such moves itself, needs no check.
      */
     void checkKept(int last);
 

@@ -65,9 +65,9 @@ final class ChannelStack {
             TransportThreads threads)
             throws Exception {
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        // Use a placeholder port now, and set the configured port after the channel is created. The configured port may
-        // be 0, which would make JGroups' discovery protocol TCPPING log a warning. The warning matters only if TCPPING
-        // derives other members' ports from this node's port, which does not happen here.
+        // Use the placeholder port 1 until the channel is created, and set the configured port afterwards. This avoids
+        // a warning that JGroups' TCPPING logs if the configured port is 0. The warning is irrelevant, because this
+        // stack never derives other members' ports from this node's port.
         tcp.setBindAddr(InetAddress.getByName(config.bindAddress().host()))
                 .setBindPort(1)
                 .setPortRange(0);
@@ -101,9 +101,8 @@ final class ChannelStack {
         // yet. That is normal, so do not log when they are discarded.
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
-        // Close the connection to a departed member before JGroups removes the member's address from its address cache.
-        // Otherwise unacknowledged messages are retransmitted for minutes, each time with a warning about the unknown
-        // address.
+        // Give up on a departed member before JGroups drops the member from its address cache. Otherwise JGroups would
+        // retransmit to the member for minutes, and log a warning about the unknown address each time.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
@@ -232,9 +231,9 @@ final class ChannelStack {
         }
 
         /**
-         * Handles a reply to this node's search for members. If an ordinary member has replied and named the JGroups
-         * coordinator, this method sends this node's address to the coordinator. This node will next send a join
-         * request, and the coordinator needs the address to answer that request.
+         * Handles a reply to this node's search for members. This node may learn of the JGroups coordinator through
+         * another member, and the coordinator may then not know this node's address. This method sends the address to
+         * the coordinator, so that the coordinator can answer the join request that follows.
          */
         @Override
         protected void handleDiscoveryResponse(PingData data, Address sender) {

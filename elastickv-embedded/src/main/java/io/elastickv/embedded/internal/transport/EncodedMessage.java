@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 /**
  * A message that knows its encoded size and writes itself directly into a frame.
  *
- * <p>A large message for a Raft group must never change, because a background thread writes the message after the send
- * method has returned.
+ * <p>If a message for a Raft group is large, a background thread encodes it after the send method has returned. Such a
+ * message must therefore be immutable.
  *
  * <p>For all other messages, {@link #size} and {@link #writeTo} are called on the caller's thread, before the send
  * method returns. Those messages may therefore refer to the caller's mutable state, and may be reused afterwards.

@@ -20,8 +20,8 @@ import org.jgroups.protocols.MERGE3;
 final class LazyMerge extends MERGE3 {
 
     /**
-     * The number of consecutive searches for other JGroups views (member lists) that run after a sign that another view
-     * exists. At other times, most of these periodic searches are skipped.
+     * Most periodic searches for other JGroups views (member lists) are skipped. After a sign that another view exists,
+     * this many searches in a row run without being skipped.
      *
      * <p>A single search may not be enough to merge the views. The node that coordinates the merge checks periodically,
      * and must hear from all the nodes concerned between two consecutive checks.

@@ -183,8 +183,8 @@ final class LinkMonitor {
         }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;
-        // Publish the time of the next regular check now. If a new RPC has an earlier deadline, watch() then wakes the
-        // monitor's thread.
+        // Set the next wake-up time before scanning the RPCs. watch() compares a new RPC's deadline with this time, and
+        // wakes this thread if the deadline is earlier.
         nextWakeNanos = now + pingNanos / 2;
         boolean ping = now - lastPingNanos >= pingNanos;
         if (ping) {

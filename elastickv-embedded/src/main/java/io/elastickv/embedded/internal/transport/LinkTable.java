@@ -101,8 +101,8 @@ final class LinkTable {
      * <p>A node with a different name may have taken over the address of {@code link}. This method then replaces
      * {@code link} with a new link, so that messages queued for the old node cannot reach the new node.
      *
-     * <p>The result is null if {@code link} must be replaced but cannot be. That happens when the channel is closed,
-     * and when another thread has already replaced {@code link}.
+     * <p>Returns null if the link needs replacing but the channel is closed. Also returns null if another thread has
+     * already replaced the link.
      */
     @Nullable
     Link ofSender(Link link, Frames.Header header, byte[] frame) {
@@ -150,10 +150,10 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // The incarnation is a number that grows with each start of a node. This frame's incarnation is lower than
-            // the incarnation of the peer's running process, so the frame comes from before a restart. The frame is
-            // rejected only while the running process is reachable. An unreachable peer may really have restarted with
-            // a lower incarnation, because incarnations can be derived from a clock, and a clock can be set back.
+            // The frame is from before the peer's restart, because its incarnation (a number that grows with each
+            // start) is lower than that of the running process. This check applies only while the known process is
+            // reachable. Incarnations can come from a clock that was set back, so a peer may really restart with a
+            // lower incarnation.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;

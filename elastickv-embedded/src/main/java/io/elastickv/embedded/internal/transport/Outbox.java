@@ -330,8 +330,8 @@ final class Outbox {
     /**
      * Drops all queued messages. Any thread may call this method.
      *
-     * <p>Only the sending thread may conclude from the result that a message was never sent. Any other caller cannot
-     * know which messages the sending thread is writing to the network at the same moment.
+     * <p>Only the thread that writes this outbox to the network may treat the dropped messages as never sent. When
+     * another thread calls this method, a write may be in progress at the same time.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

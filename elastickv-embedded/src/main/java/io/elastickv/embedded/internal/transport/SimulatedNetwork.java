@@ -29,8 +29,8 @@ public final class SimulatedNetwork implements LinkFilter {
         if (allOpen) {
             return true;
         }
-        // A node that does not use this filter has no registered name and gets the empty name here. Messages between
-        // such a node and a killed node are still dropped.
+        // A node that has not called nodeStarted() gets the empty name. Its messages to and from killed nodes are still
+        // dropped below.
         String source = names.getOrDefault(from, "");
         String target = names.getOrDefault(to, "");
         if (source.equals(target)) {

@@ -22,10 +22,9 @@ import java.util.List;
  * message. Instead, the leader sends an empty append request after the entries, on the same connection. If any entries
  * were lost, the follower rejects the empty request. Only that rejection makes the leader resend the entries.
  *
- * <p>The leader has two connections to each follower: a connection for small messages, and a bulk connection for large
- * append requests. Each connection needs empty append requests, which reveal lost entries because the follower then
- * rejects them. On the connection for small messages, the heartbeats already serve this purpose. The leader therefore
- * sends extra empty requests only on the bulk connection.
+ * <p>The leader detects lost entries by sending an empty append request behind them, on the same connection. The leader
+ * has two connections to each follower. On the connection for small messages, the heartbeats already are such empty
+ * requests. Extra empty requests are therefore needed only on the bulk connection, which carries large messages.
  */
 final class AppendSender {
 
@@ -128,9 +127,9 @@ final class AppendSender {
     /**
      * Returns whether the leader should now notify the follower that the follower needs a snapshot.
      *
-     * <p>The snapshot notice has its own timer, because the heartbeat timer may never expire. Each time the leader
-     * confirms its leadership for reads (ReadIndex), it sends a message that restarts the heartbeat timer. Under a
-     * steady read load, those restarts never stop.
+     * <p>The notice that a follower needs a snapshot is repeated on its own timer, because the heartbeat timer may
+     * never expire. Every message that the leader sends to confirm a read (ReadIndex) restarts the heartbeat timer, and
+     * reads may arrive without a pause.
      */
     private boolean isSnapshotNoticeDue(Progress peer) {
         return peer.snapshotNoticePending
@@ -150,10 +149,10 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // Append requests are still in flight on the connection for large messages. The heartbeat uses another
-        // connection and may overtake those requests. The follower would reject a heartbeat that refers to entries that
-        // have not arrived. So prevIndex is the last index that the follower is known to have received. If the leader
-        // has compacted that entry, prevIndex is 0, which matches every log.
+        // The heartbeat may overtake the entries in flight on the bulk connection, because heartbeats use another
+        // connection. The follower would reject a heartbeat that refers to an entry that has not arrived. Refer to the
+        // last entry that the follower is known to have received. If the leader has compacted that entry, use index 0,
+        // which matches every log.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -175,10 +174,9 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // This request is a probe, which tests where the follower's log matches the leader's log. A probe always
-            // uses the same connection as the heartbeats. On another connection, a heartbeat could overtake the probe,
-            // and the probe's entries would then be sent twice. If the entries are too large for the heartbeats'
-            // connection, the probe is sent without entries.
+            // Never send a probe (a request that tests where the logs match) on the bulk connection. A heartbeat could
+            // overtake the probe there, and the probe's entries would then be sent twice. If the entries would need the
+            // bulk connection, send the probe without entries.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -200,10 +198,10 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // Large requests use the bulk connection. A small request uses the bulk connection too if two things hold:
-        // earlier requests are in flight there, and more entries are waiting to be sent. On the connection for small
-        // messages, the small request would have to wait for the earlier requests, to keep the order. That wait would
-        // delay all the entries behind it.
+        // Large requests use the bulk connection, and small requests normally use the other connection. To keep the
+        // order, a switch of connections must wait until all earlier requests have arrived. That wait would hold up any
+        // backlog of unsent entries. If there is a backlog, a small request therefore follows the requests that are in
+        // flight on the bulk connection.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;

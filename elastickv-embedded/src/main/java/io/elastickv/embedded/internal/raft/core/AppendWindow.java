@@ -48,9 +48,9 @@ final class AppendWindow {
      *   <li>The bulk connection may still hold earlier append requests that the follower will reject.
      * </ul>
      *
-     * <p>While the leader waits for a backlog on the bulk connection to clear, only one append request at a time is
-     * sent, always on the bulk connection. The connection preserves order, so the request arrives only after all
-     * earlier messages. The request's arrival therefore proves that the backlog is gone.
+     * <p>To find out when the bulk connection's backlog has cleared, the leader sends a single append request on that
+     * connection and waits. The connection preserves order, so the backlog is gone once the request has arrived. Until
+     * then, the leader sends no further entries on either connection.
      */
     private boolean recovering;
 
@@ -128,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // This request must wait, because earlier requests are in flight on the other of the two connections (small
-            // and bulk). For a large request, stop sending until the earlier small requests have arrived. For a small
-            // request, keep trying, because new entries may make the request large. A large request can follow the
-            // earlier large requests on the bulk connection without waiting.
+            // This request could overtake the requests in flight on the other connection, so it must wait. If this
+            // request is large, stop sending until the small requests in flight have arrived. If this request is small,
+            // keep trying. New entries may make the request large, and it can then follow the large requests in flight
+            // immediately.
             draining = viaBulk;
             return false;
         }

@@ -12,29 +12,31 @@ import java.util.List;
  * committed entry, at least one voter in the majority has acknowledged the entry and still stores it. That voter would
  * not vote for a candidate that lacks the entry.
  *
- * <p>A majority of votes is not enough if a voter may have lost the tail of its log (see {@link LogLossRecovery}). The
- * voter may have lost committed entries, and would then not notice that the candidate lacks those entries too. A voter
- * with such a loss votes only if the operator has accepted data loss.
+ * <p>A majority of votes proves too little if a voter has lost the tail of its log (see {@link LogLossRecovery}). For
+ * example, members A and B store a committed entry that member C lacks. If B loses the entry, B's vote can elect C, and
+ * the committed entry is gone.
  *
- * <p>Each vote reports the highest term from which the voter may have lost log entries. A voter is <em>uncertain</em>
- * about a term if it voted for the candidate and may have lost entries of that term. The candidate needs a majority,
- * and for each reported term one of these two conditions must also hold:
+ * <p>A member that may have lost the tail of its log therefore votes only if an operator has accepted data loss.
+ *
+ * <p>Each vote reports the highest term from which the voter may have lost log entries. The loss may extend to all
+ * earlier terms too. Besides having a majority, the candidate must meet one of two conditions for each reported term:
  *
  * <ul>
- *   <li>The candidate has a majority even without the uncertain voters (those that may have lost entries).
- *   <li>So many voters are uncertain (may have lost entries) that all other voters together are less than a majority.
- *       Waiting for more votes is then pointless, because a majority without uncertain voters is impossible. The group
- *       continues from the candidate's log, and any entries that the candidate lacks are lost.
+ *   <li>The candidate has votes from a majority that cannot have lost entries of that term.
+ *   <li>So many voters report a possible loss that a majority without them is impossible, for example two of three
+ *       voters. Waiting for more votes is then pointless. The group continues from the candidate's log, and any entries
+ *       that the candidate lacks are lost.
  * </ul>
  *
- * <p>A voter's lost entries do not matter if they are from terms before T, where T is the term of the candidate's last
- * entry. The candidate is known to have the committed entries of those earlier terms:
+ * <p>The candidate ignores a reported loss that is older than the term of the candidate's last entry. For example,
+ * suppose that the candidate's last entry has term 5. A voter's loss of entries from term 4 or earlier is then
+ * harmless, for two reasons:
  *
  * <ul>
- *   <li>The leader of term T was elected under the rules of this class. Except for entries that had already been given
- *       up as lost, that leader had all committed entries from terms before T.
- *   <li>The candidate has an entry of term T. Up to that entry, the candidate's log is identical to the log of the
- *       leader of term T, so it includes the entries from earlier terms.
+ *   <li>When the leader of term 5 was elected, it had all committed entries of earlier terms. The only exceptions are
+ *       entries that the group had already given up as lost.
+ *   <li>The candidate has an entry from the leader of term 5. By Raft's log matching property, the candidate also has
+ *       all entries that precede this entry in that leader's log.
  * </ul>
  */
 final class Ballot {
@@ -88,7 +90,7 @@ final class Ballot {
         return votes.stream().allMatch(vote -> isLossIrrelevant(vote, lastTerm, votes));
     }
 
-    /** Returns whether the entries that the voter may have lost, if any, are irrelevant to this election. */
+    /** Returns whether the candidate is known to have every committed entry that this voter may have lost. */
     private boolean isLossIrrelevant(Vote vote, long lastTerm, List<Vote> votes) {
         return vote.forgottenUpToTerm == 0
                 || vote.forgottenUpToTerm < lastTerm

@@ -84,9 +84,8 @@ final class Configurations {
      * after {@code index} have been discarded too.
      */
     void install(long index, Configuration configuration, boolean suffixKept) {
-        // A snapshot has an empty configuration only if the group's membership had never changed when the snapshot was
-        // created. In that case, keep the configuration that this member already has for the start of its log, because
-        // that configuration is still correct.
+        // An empty configuration in a snapshot means that the membership had never changed before the snapshot. The
+        // current base configuration is then still correct, so keep it.
         Configuration known = configuration.equals(Configuration.EMPTY) ? base : configuration;
         inLog.removeIf(at -> !suffixKept || at.index <= index);
         base = known;

@@ -190,18 +190,18 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>The leader may lack committed entries because an operator accepted data loss and the group continued without
-     * those entries. In the following two cases, this method returns a {@link HistoryReplacedException}, which permits
-     * replacing this member's data with the leader's data:
+     * <p>A leader can lack committed entries after an operator has accepted data loss. This member may then have to
+     * replace its data with the leader's data. This method permits the replacement, by returning a
+     * {@link HistoryReplacedException}, in either of two cases:
      *
      * <ul>
      *   <li>This member may have lost the tail of its own log.
      *   <li>An operator has accepted data loss on this member.
      * </ul>
      *
-     * <p>If this member's log is intact and no operator has accepted data loss on this member, the missing entries may
-     * indicate a serious fault. This method then returns a plain {@link IllegalStateException}, and no data may be
-     * discarded.
+     * <p>Suppose that this member has an intact log, and no operator has accepted data loss on it. In that case, a
+     * leader that lacks committed entries may indicate a serious fault. This method returns a plain
+     * {@link IllegalStateException}, and the member must keep its data.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

@@ -21,10 +21,9 @@ final class Elections {
      * How long a candidate may wait for all voters to respond. The wait is measured in election timeouts, counted from
      * the last time that the candidate knew a leader.
      *
-     * <p>A candidate waits for more than a majority only if some voters in that majority may have lost the tail of
-     * their logs. Their votes then may not prove that the candidate has all committed entries. A voter that has not
-     * responded yet may still have the lost entries. When the wait ends, the election proceeds without the missing
-     * voters.
+     * <p>Normally a majority of votes is enough. However, a voter in that majority may have lost the tail of its log.
+     * The candidate then waits for the remaining voters, because one of them may still have the lost entries. After the
+     * time limit, the election proceeds without the voters that have not responded.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -77,11 +76,10 @@ final class Elections {
      * Returns whether this member may be elected. All of these conditions must hold:
      *
      * <ul>
-     *   <li>The member has a role that may campaign. Voters have such a role, and so do former voters whose removal may
-     *       still be uncommitted. A learner qualifies only after a long time without a known leader.
+     *   <li>The member is a voter, or is a former voter whose removal may still be uncommitted. As a last resort, a
+     *       learner also qualifies after a long time without a known leader.
      *   <li>The member's state machine reflects all entries that compaction has removed from its log.
-     *   <li>The member is allowed to vote. Normally, a member that may have lost the tail of its log is not allowed to
-     *       vote; see {@link #mayVote}.
+     *   <li>The member is allowed to vote ({@link #mayVote}). A possible loss of log entries normally rules this out.
      * </ul>
      */
     private boolean mayCampaign() {
@@ -110,11 +108,10 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>Another member campaigns. In the candidate's configuration, the learner has already been promoted to a
-     *       voter, so the candidate needs the learner's vote. The learner has not received that configuration and does
-     *       not know of the promotion.
-     *   <li>The learner rejects the candidate, because the learner's log is longer. Unless the learner itself
-     *       campaigns, no leader is elected.
+     *   <li>Another member, C, campaigns. C's log already contains the entry that promotes the learner to a voter, so C
+     *       needs the learner's vote. The learner lacks that entry and still considers itself a learner.
+     *   <li>The learner refuses to vote for candidate C, because the learner's log is longer than C's log. The group
+     *       then has no leader until the learner itself campaigns.
      * </ol>
      *
      * <p>A campaigning learner (a non-voting member) does not count its own vote. The learner needs the votes of a

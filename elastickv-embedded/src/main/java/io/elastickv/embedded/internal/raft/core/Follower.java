@@ -74,9 +74,9 @@ final class Follower {
     }
 
     /**
-     * Returns whether this member is unable to check that its committed entries match the leader's entries. The check
-     * is impossible while the leader's append requests cover only entries that this member has already compacted from
-     * its log.
+     * Returns whether this member cannot yet tell if its committed entries match the leader's log. This happens when
+     * the leader's append requests cover only indexes that this member has already compacted. The member then has no
+     * entries to compare with the requests.
      */
     boolean isInDoubt() {
         return inDoubt && !agrees();
@@ -203,14 +203,14 @@ final class Follower {
     }
 
     /**
-     * Handles a mismatch between the leader's entry and the local entry at {@code index}. If the local entry is not
-     * committed, the mismatch is normal and this method returns false.
+     * Handles a conflict in which the leader's entry at {@code index} has a different term than the local entry.
+     * Returns false if the local entry is uncommitted, because such conflicts are normal in Raft.
      *
      * <p>If an append request conflicts with a committed local entry, the Raft core normally stops with an exception.
      *
-     * <p>A conflict is harmless only if the local entry is the last entry of a snapshot that came from another member.
-     * The snapshot may come from a newer leader, and the append request from a leader that has since been replaced.
-     * This member therefore ignores the request and sends no response.
+     * <p>One conflict with a committed entry is harmless: a conflict with the last entry of a snapshot that was fetched
+     * from another member. The snapshot may come from a new leader, while the append request comes from an old,
+     * replaced leader. This member ignores such a request and sends no response.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -254,22 +254,22 @@ final class Follower {
     }
 
     /**
-     * Records that the log has been compacted. The log now starts after a checkpoint that this member wrote itself, and
-     * no longer after a snapshot from another member.
+     * Records that the log has been compacted up to one of this member's own checkpoints. The start of the log
+     * therefore no longer comes from a fetched snapshot.
      */
     void compacted() {
         baseIsInstalled = false;
     }
 
     /**
-     * Records that a snapshot was installed. Normally, this member then assumes that the snapshot's entries match the
-     * leader's log, and acknowledges the entries. The member skips both steps if no leader is known, or if the member
-     * has lost the tail of its log.
+     * Records that a snapshot was installed. If this member knows a leader and has no lost entries to recover, the
+     * member also acknowledges the snapshot's entries. The member then assumes that those entries match the leader's
+     * log.
      *
-     * <p>Acknowledging a snapshot to an outdated leader is safe, even if a newer leader committed some of the
-     * snapshot's entries. The outdated leader cannot use the acknowledgement to commit different entries at those
-     * indexes. To commit, the outdated leader needs a majority, and the majority that elected the newer leader rejects
-     * the outdated leader's requests.
+     * <p>Acknowledging a snapshot is safe even if the snapshot came from a new leader and the acknowledgement goes to
+     * an old leader. The old leader may have different entries at the snapshot's indexes, but it needs a majority to
+     * commit them. That majority no longer exists, because the voters that elected the new leader reject the old
+     * leader's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -295,9 +295,8 @@ final class Follower {
      * lease. The follower counts the duration from now. The leader counts the same duration from the earlier time when
      * it sent the request. The promise therefore ends after the lease ends.
      *
-     * <p>A follower does not store its promise not to vote on disk. After a restart, only the stored term shows that
-     * the follower may have given a promise. The follower therefore gives a promise only after the current term is
-     * durable.
+     * <p>The follower grants a lease only after the current term is durable. The grant itself is never written to disk.
+     * After a restart, the stored term is therefore the only sign that the follower may have granted a lease.
      */
     private void grantLease(String leader) {
         if (s.clockRead

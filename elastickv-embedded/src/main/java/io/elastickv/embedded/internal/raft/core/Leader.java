@@ -29,9 +29,9 @@ final class Leader {
     private static final int RESERVED_PART = 8;
 
     /**
-     * The factor by which a log may exceed the replay limit and still be replayed in full. The replay limit
-     * ({@link RaftCore#limitReplays}) is the number of entries that a new learner should have to replay. If no entry
-     * has been compacted and the log is within this factor, the learner receives the whole log instead of a snapshot.
+     * Decides whether a new learner receives the whole log or a snapshot, if the log has never been compacted. The
+     * learner receives a snapshot if the committed log is more than this many times as long as the limit set by
+     * {@link RaftCore#limitReplays}.
      */
     private static final int REPLAY_MARGIN = 4;
 
@@ -103,9 +103,9 @@ final class Leader {
                 return false; // The transfer target did not respond, so let the voters elect a leader.
             }
         }
-        // The TimeoutNow message, which tells the target of a leadership transfer to start an election, may have been
-        // lost, so the leader repeats it. The heartbeat timer cannot trigger the repetition. Every message that
-        // confirms a read restarts the heartbeat timer, so under a steady read load that timer never expires.
+        // Repeat the TimeoutNow message, which tells the transfer target to start an election, in case the message was
+        // lost. Do not rely on the heartbeat timer for this. Each message that confirms a read restarts that timer, so
+        // under a steady read load the timer never expires.
         boolean askAgain = transferTarget != null
                 && transferAsked
                 && s.nowNanos - transferAskedNanos >= s.config.heartbeatIntervalNanos();
@@ -117,9 +117,9 @@ final class Leader {
     }
 
     /**
-     * Returns whether now is a suitable time to suspend the heartbeats and election timers of an idle group. The leader
-     * must have no pending work. If the group has other members, the next heartbeat must also be due. By that time, the
-     * responses to the previous heartbeat should have arrived.
+     * Returns whether the leader has nothing to do except send the next heartbeat. This is the time to suspend an idle
+     * group's heartbeats, because the responses to the previous heartbeat should have arrived. A group with only one
+     * member need not wait until a heartbeat is due.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -283,8 +283,8 @@ final class Leader {
         }
         s.setCommitIndex(index);
         if (index >= termStartIndex) {
-            // This leader has committed an entry of its own term, so the leader's log now defines the group's history.
-            // Any entries that the leader lost earlier no longer need to be recovered.
+            // This leader may have lost entries before its election. Now that it has committed an entry of its own
+            // term, its log is authoritative for the group, so nothing is left to recover.
             s.markRecovered();
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
@@ -361,10 +361,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer the followers' ReadIndex requests that need no further confirmation, because the requesting follower
-        // and this leader together are a majority. These requests could not be answered on arrival, when s.wallMillis
-        // might have been out of date. Each response carries the wall-clock time that decides whether a key has
-        // expired. That time must be read after the request has arrived.
+        // Answer the ReadIndex requests for which the requesting follower and this leader already form a majority. The
+        // answers were deferred until now because they carry the wall-clock time, which decides whether a key has
+        // expired. The time must be read after the request has arrived, and s.wallMillis may have been older on
+        // arrival.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
         // be a majority.

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The leader starts a leadership transfer. This is safe because the leader always gives up its lease first.
- *   <li>The follower gives a new promise to the leader of a later term. Ending the old promise is then safe. The later
- *       leader could only be elected after the earlier leader's lease had lost the support of a majority.
+ *   <li>The follower gives a new promise to the leader of a later term. This is safe because the earlier leader's lease
+ *       is already over: no later leader can be elected while a majority supports the lease.
  * </ul>
  *
  * <p>A follower's promise not to vote is not stored on disk, so a restart erases the promise. If a restarted member may
@@ -40,9 +40,9 @@ final class LeasePromise {
     }
 
     /**
-     * Restores, after a restart, the longest promise not to vote that this member may have given. The actual promise is
-     * unknown, because promises are not stored on disk. The assumed promise was given in {@code latestTerm} or earlier,
-     * and lasts until {@code latestEndNanos}.
+     * Assumes the worst case after a restart, because promises not to vote are not stored on disk. The member behaves
+     * as if it had given a promise that lasts until {@code latestEndNanos}. {@code latestTerm} is the latest term in
+     * which the member could have given a promise.
      */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {

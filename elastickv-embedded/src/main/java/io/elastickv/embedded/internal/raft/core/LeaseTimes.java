@@ -7,9 +7,9 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * @param askedNanos the lease duration that this member requests as leader. A value of 0 disables leader leases, and
  *     the member then does not grant leases to other leaders either.
- * @param longestNanos the longest lease that this member grants as a follower. The value must also cover the leases
- *     that the member granted before any restart. After starting, the member does not vote for this long, because a
- *     lease from before the restart may still be valid.
+ * @param longestNanos the longest lease that this member grants as a follower. After a restart, the member does not
+ *     vote for this long, so that any lease that it granted earlier can expire. The value must therefore be at least as
+ *     long as every lease granted before the restart.
  */
 public record LeaseTimes(long askedNanos, long longestNanos) {
 

@@ -22,27 +22,25 @@ import org.jspecify.annotations.Nullable;
  * <p>A member that is still recovering lost log entries already acknowledges the entries that it receives.
  * Acknowledging is safe, because losing log entries never affects the member's stored term and vote.
  *
- * <p>By catching up to the current leader's last index, a member regains every lost entry that matters. If the member
- * acknowledged the lost entry to the current leader, the entry is in the current leader's log. If the member
- * acknowledged the entry to an earlier leader, the current leader may lack the entry, but then the entry will never be
- * committed.
+ * <p>A member that has lost entries needs to recover only the entries in the current leader's log. That log contains
+ * every entry that the member has acknowledged to the current leader. The log may lack an entry from an earlier leader,
+ * but such an entry will never be committed.
  *
- * <p>So many members may lose the tails of their logs that no leader can be elected. An operator can then accept data
- * loss on those members, which lets the members vote without recovering first. Each vote reports the highest term from
- * which the voter may have lost entries (see {@link Ballot}).
+ * <p>If too many members lose the tails of their logs, too few voters remain to elect a leader. An operator can then
+ * accept data loss on the affected members, which lets them vote without recovering first. Each vote reports the
+ * highest term from which the voter may have lost entries (see {@link Ballot}).
  *
- * <p>After an operator has accepted data loss and a leader is elected, the group continues from the new leader's log.
- * Entries on other members that conflict with the leader's log are treated as if they had never been committed. The
- * rule applies even to entries in a member's checkpoint (its saved state). A checkpoint may include entries that the
- * member's log has lost.
+ * <p>After an operator has accepted data loss, the next leader's log is authoritative. If another member has an entry
+ * that conflicts with that log, the entry counts as never committed. This holds even for an entry that a member has
+ * lost from its log but still has in a checkpoint.
  *
- * <p>If an operator has let the group continue after a data loss, even a member's committed entries may differ from the
- * leader's entries. A member therefore first verifies how far its log matches the leader's log. The member serves reads
- * and acknowledges entries only up to the verified index (see {@link Follower}).
+ * <p>Once an operator has accepted data loss, committed entries can differ between members. A follower therefore never
+ * assumes that its committed entries match the leader's log. The follower compares the logs first, and serves reads and
+ * acknowledges entries only as far as the logs are known to match (see {@link Follower}).
  *
- * <p>Sometimes the leader's messages do not let a member verify that the two logs match. The member then sends a
- * {@link MemoryLost} request, which makes the leader discard the member's earlier acknowledgements. The leader then
- * searches backward from the end of its log for an entry that both logs contain.
+ * <p>A follower cannot compare its log with the leader's log if the append requests cover only entries that the
+ * follower has compacted. The follower then sends a {@link MemoryLost} request. In response, the leader forgets the
+ * follower's acknowledgements, and searches backward from the end of its log for a common entry.
  *
  * <p>A member's Raft core stops in two cases:
  *
@@ -51,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The member has committed an entry that differs from the leader's entry.
  * </ul>
  *
- * <p>After a stop caused by a conflict with the leader's log, a member may have to keep its data. Discarding the data
- * and fetching the leader's state is allowed only in two cases (see {@link CoreState#contradicted}):
+ * <p>A member that has stopped because of a conflict with the leader's log normally keeps its data. The member may
+ * replace its data with the leader's state only in two cases (see {@link CoreState#contradicted}):
  *
  * <ul>
  *   <li>The member may have lost the tail of its log.
@@ -70,9 +68,8 @@ final class LogLossRecovery {
      *
      * <ul>
      *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>The leader may already have been replaced without knowing it. The logs may then differ only because this
-     *       member holds a snapshot from the newer leader. A replaced leader takes up to one election timeout to step
-     *       down.
+     *   <li>The leader may be outdated, while this member already has a snapshot from a newer leader. The mismatch then
+     *       ends when the outdated leader steps down, which takes up to one election timeout.
      * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
@@ -110,7 +107,10 @@ final class LogLossRecovery {
         leaderSinceNanos = s.nowNanos;
     }
 
-    /** Records that an append request matched the local log, so the leader knows this member's actual position. */
+    /**
+     * Records that an append request matched the local log. The match shows that the leader does not overestimate which
+     * entries this member has.
+     */
     void matched() {
         matchedAtNanos = s.nowNanos;
         recovered();
@@ -176,10 +176,10 @@ final class LogLossRecovery {
         if (!asked) {
             return 0;
         }
-        // Repeat the MemoryLost request if no append request has matched the local log for some time. The first request
-        // made the leader discard this member's earlier acknowledgements. However, a delayed acknowledgement from
-        // before the loss may have reached the leader afterwards. The leader then wrongly believes that this member
-        // still has the lost entries, and its append requests keep failing to match.
+        // A MemoryLost request makes the leader forget this member's acknowledgements. However, an old acknowledgement
+        // may be delayed and arrive after the request. The leader then believes again that this member has the lost
+        // entries, and its append requests never match. Therefore repeat even an answered request if no append request
+        // has matched for some time.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;

@@ -24,12 +24,12 @@ public sealed interface MemberChange {
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Increases the configuration's version without changing the members. This change lets a node safely delete a
-     * replica that was created for the group but never added to the group.
+     * Increases the configuration's version without changing the members. This change is used when a replica was
+     * created but never added to the group. The higher version makes it safe to delete that replica.
      *
-     * <p>Each new replica is created with a deadline in the form of a configuration version. A leader may add the
-     * replica only up to that version. Once a committed configuration reaches that version without listing the replica,
-     * no leader can add the replica any more. The replica can then be deleted safely.
+     * <p>A new replica may be added to the group only up to a certain configuration version, which is fixed when the
+     * replica is created. Once the group has committed that version without the replica, no leader can add the replica
+     * any more. The replica can then be deleted safely.
      *
      * @param member the name of that replica, which must not be a member
      */

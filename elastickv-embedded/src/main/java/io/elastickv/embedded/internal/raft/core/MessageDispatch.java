@@ -130,7 +130,8 @@ final class MessageDispatch {
 
     private void onAppendRequest(String from, AppendRequest m) {
         if (m.term() < s.election.term()) {
-            // The response carries the current term, so that a leader from an earlier term steps down and catches up.
+            // The sender is the leader of an earlier term. The response carries the current term, which makes the
+            // sender step down.
             s.out.send(from, new AppendResponse(s.election.term(), 0, false, 0, 0, m.prevIndex(), 0, 0));
             return;
         }

@@ -15,11 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param maxInFlightBytes the maximum size of the unacknowledged entries per follower; one request is always allowed
  * @param maxUncommittedEntries the number of uncommitted entries of the current term above which the leader rejects
  *     proposals
- * @param maxUncommittedBytes the limit on the total size of the current term's uncommitted entries. Above the limit,
- *     the leader rejects proposals, but small proposals may exceed the limit by an eighth. If all entries are
- *     committed, the limit does not apply. The value also bounds memory while entries wait for the leader's own disk.
- *     The leader then rejects a proposal that would grow the entry cache beyond {@code maxCachedEntryBytes +
- *     maxUncommittedBytes}.
+ * @param maxUncommittedBytes the limit on the total size of the current term's uncommitted entries. The leader rejects
+ *     a proposal that would exceed the limit, unless all entries are committed. Small proposals may exceed the limit by
+ *     an eighth. While entries wait for the leader's own disk, the leader also rejects a proposal that would grow the
+ *     entry cache beyond {@code maxCachedEntryBytes + maxUncommittedBytes}.
  * @param maxCachedEntryBytes the size of the in-memory cache of log entries. An entry can be evicted only when it is
  *     both durable and committed, so the cache may temporarily exceed this size.
  * @param preferredLeader the member that campaigns first when the whole group starts, or null

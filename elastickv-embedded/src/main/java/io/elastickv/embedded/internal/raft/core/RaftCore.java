@@ -147,10 +147,9 @@ public final class RaftCore {
         long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
         s.nowNanos = nowNanos;
         if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
-            // This process was paused, and a Raft timer came due during the pause. Messages from the peers may still be
-            // queued, so extend the timers instead of treating the peers as silent. After one extension, a message must
-            // arrive before the timers are extended again. Without that limit, a process that always runs late would
-            // never let its timers expire.
+            // This process was paused past a timer's deadline. The peers may only seem silent because their messages
+            // are still queued, so extend the timers. Extend the timers only once until the next message arrives.
+            // Otherwise the timers of a process that always runs late would never expire.
             pauseCompensated = true;
             s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
             s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
@@ -203,8 +202,8 @@ public final class RaftCore {
      * A leader that may lack committed entries starts its term with the data-loss command instead of the usual no-op
      * entry. The state machine therefore learns of the loss before it applies any later command (ADR 0033).
      *
-     * @param marker a function that creates the data-loss command from the wall-clock time. If some member does not
-     *     support the command, the function returns an empty value.
+     * @param marker receives the wall-clock time and returns the command that records the data loss. The result is
+     *     empty if some member does not support that command.
      */
     public void markLosses(LongFunction<Optional<byte[]>> marker) {
         leader.markLosses(marker);
@@ -212,16 +211,17 @@ public final class RaftCore {
 
     /**
      * Limits the number of committed entries that a new learner has to replay after installing a snapshot. If the
-     * newest checkpoint would leave more entries to replay, the learner asks for a new checkpoint. If the log is
-     * several times as long as the limit, the learner gets a snapshot even when no entry has been compacted.
+     * newest checkpoint is too old for this limit, the learner asks for a new checkpoint.
+     *
+     * <p>If the log has never been compacted, a new learner normally receives the whole log. If that log is several
+     * times as long as the limit, the learner gets a snapshot instead.
      *
      * <p>Without a limit on replayed entries, adding a replica can take far longer than copying the shard's data. The
      * log of a busy shard may overwrite each key many times, and the new replica would replay every one of those
      * writes.
      *
-     * @param entries supplies the limit. While no checkpoint can be written, the supplier must return
-     *     {@link #NO_REPLAY_LIMIT}. That value also ends the wait of learners that are already waiting for a new
-     *     checkpoint.
+     * @param entries supplies the maximum number of entries to replay. While no checkpoint can be written, the supplier
+     *     must return {@link #NO_REPLAY_LIMIT}. Learners then stop waiting for a new checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -409,9 +409,9 @@ public final class RaftCore {
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // This member is a candidate or the leader, and must become a follower for one of two reasons. The snapshot
-            // may replace the log on which the member's campaign was based. Or the snapshot may show that another
-            // leader has been elected since that campaign.
+            // This member is a candidate or the leader, and must step down. Its campaign was based on a log that the
+            // snapshot may now replace. The snapshot may also show that another leader has been elected since the
+            // campaign.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);
@@ -478,8 +478,8 @@ public final class RaftCore {
      * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
      * entry has since been replaced.
      *
-     * <p>A term and vote from {@link Effects#persist()} must be durable before any entry that was to be written after
-     * them is reported as durable.
+     * <p>The order of writes matters. If {@link Effects#persist()} returned a term and vote ahead of an entry, the
+     * caller may report the entry only after that term and vote are durable.
      */
     public void durable(long index, long term) {
         s.checkUsable();
@@ -745,8 +745,8 @@ public final class RaftCore {
      * Returns whether acknowledged entries may still be missing from the tail of this member's log. The result becomes
      * false when the member has recovered the entries.
      *
-     * <p>The caller must store the result of this method durably. If the stored result is true when the member
-     * restarts, the caller must set {@link RestoredState#memoryLost()} to true.
+     * <p>The caller must keep this flag on disk, and pass it back as {@link RestoredState#memoryLost()} when the member
+     * restarts.
      */
     public boolean memoryLost() {
         return lostMemory.isLost();

@@ -90,8 +90,11 @@ final class RaftLog {
      * Returns the highest index that is at most {@code index} and whose entry has a term of at most {@code term}.
      *
      * <p>The leader and the follower use this method to skip whole terms when they search for their last common entry
-     * (Ongaro, end of 3.5). Suppose that the other member's log has an entry of {@code term} at {@code index}. No local
-     * entry after the result and up to {@code index} can then match the other log.
+     * (Ongaro, end of 3.5).
+     *
+     * <p>For example, suppose that the other member's entry 10 has term 3. Terms never decrease within a log, so its
+     * earlier entries have at most term 3. Local entries up to index 10 with a term above 3 cannot match and are
+     * skipped.
      */
     long lastIndexNotAbove(long index, long term) {
         long at = Math.min(index, lastIndex);

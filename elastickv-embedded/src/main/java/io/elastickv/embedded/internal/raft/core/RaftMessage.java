@@ -216,9 +216,9 @@ public sealed interface RaftMessage {
      *
      * @param term the leader's term
      * @param context the identifier from the request
-     * @param lastIndex the index of the leader's last entry. The requesting member has recovered once it has the
-     *     leader's log up to this index. If an entry that the member acknowledged earlier is not in that part of the
-     *     leader's log, the entry will never be committed.
+     * @param lastIndex the index of the leader's last entry. The member has recovered once it has the leader's log up
+     *     to this index. Any lost entry that is not in the leader's log will never be committed, so the member does not
+     *     need it.
      */
     record RecoverUpTo(long term, long context, long lastIndex) implements RaftMessage {}
 }

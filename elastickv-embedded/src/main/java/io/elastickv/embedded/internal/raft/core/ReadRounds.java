@@ -159,9 +159,9 @@ final class ReadRounds {
      * Postpones resending this follower's ReadIndex request to the leader, because the follower cannot use a response
      * yet.
      *
-     * <p>A follower may serve reads only after verifying that its committed entries match the leader's log. Until that
-     * verification is complete, this method is called repeatedly. The entries can differ if an operator has forced the
-     * group to continue despite lost data.
+     * <p>A follower cannot serve reads until it has verified that its committed entries match the leader's log.
+     * (Committed entries can differ after an operator has accepted data loss.) The follower calls this method
+     * repeatedly while the verification is pending.
      */
     void holdRequest(long nowNanos) {
         if (nowNanos - forwardSentNanos >= resendNanos) {

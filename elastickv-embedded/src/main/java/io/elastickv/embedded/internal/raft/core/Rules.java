@@ -38,10 +38,10 @@ class Rules {
      * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
      * is allowed if the leader and this follower together form a majority.
      *
-     * <p>ReadIndex requires a majority to confirm the leadership after the reads have begun. A follower sends its
-     * ReadIndex request only after its reads have begun. Because the request carries the leader's term, the request is
-     * the follower's confirmation. The leader's response in the same term is the leader's confirmation. If these two
-     * members form a majority, no further confirmation is needed.
+     * <p>ReadIndex requires that a majority is still in the leader's term after a read has begun. The follower's
+     * request carries the term and is sent after the read has begun, so the request counts as one confirmation. The
+     * leader's response in the same term is a second confirmation. With three voters, for example, these two are a
+     * majority.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;
@@ -115,8 +115,8 @@ class Rules {
     }
 
     /**
-     * Returns whether a member that may have lost acknowledged log entries is allowed to vote as if its log were
-     * intact.
+     * Returns whether a member may vote although it may have lost acknowledged log entries. The correct answer is
+     * false.
      */
     boolean votesWithoutMemory() {
         return false;

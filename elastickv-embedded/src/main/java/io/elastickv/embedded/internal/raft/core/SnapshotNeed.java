@@ -29,9 +29,9 @@ final class SnapshotNeed {
     }
 
     void required(long leastIndex) {
-        // Accept the index even if it is lower than before. The leader lowers the index that a snapshot must reach when
-        // no new checkpoint can be written. An outdated index from a delayed message does no harm, because the leader
-        // repeats the current index until this member has a sufficient snapshot.
+        // Always use the index from the latest message. The required index can decrease, because the leader accepts an
+        // older snapshot when no new checkpoint can be written. A delayed message may set an outdated index, but the
+        // leader's next repetition of the message corrects it.
         leastOfLeader = leastIndex;
         s.workPending = true;
     }

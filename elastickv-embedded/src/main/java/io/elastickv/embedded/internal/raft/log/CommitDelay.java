@@ -30,8 +30,8 @@ final class CommitDelay {
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * How many log writes start without waiting for more batches after a useless wait. A wait is useless if no batch
-     * arrives during it. The number doubles with each consecutive useless wait.
+     * The number of log writes that skip the wait for more batches. The number doubles each time a wait brings no
+     * batch, and returns to 0 when a wait brings a batch.
      */
     private int skipped;
 

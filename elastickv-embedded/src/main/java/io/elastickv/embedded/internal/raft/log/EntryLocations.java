@@ -11,9 +11,9 @@ import java.util.Arrays;
 final class EntryLocations {
 
     /**
-     * The largest gap, in bytes, between two log entries that are still read with a single system call. If only one
-     * Raft group writes to the log, a gap contains at most the header of the next write (a frame header) and a
-     * commit-index record. The limit is large enough for that header and that record together.
+     * Two log entries are read with a single system call if at most this many bytes lie between them. The value is
+     * chosen so that a log with only one Raft group needs no extra calls. In such a log, at most a frame header and a
+     * commit-index record separate two entries.
      */
     private static final int MAX_GAP_BYTES = 128;
 
@@ -37,9 +37,9 @@ final class EntryLocations {
     }
 
     /**
-     * Returns where a single disk read ends if it starts at entry number {@code entry}. The read extends over the
-     * following entries, and stops at a large gap or before entry number {@code limit}. The result is a distance in
-     * bytes from the first entry that this object describes.
+     * Returns the end offset of a single disk read that starts at entry number {@code entry}. The read includes as many
+     * of the following entries as possible. It stops at a large gap between entries, and never includes entry number
+     * {@code limit}. Like {@link #start}, the offset is measured from entry number 0.
      */
     long endOfRead(int entry, int limit) {
         int last = entry;

@@ -29,8 +29,8 @@ final class GroupCommit {
      * The size from which a log write is limited mainly by disk bandwidth. The disk counts as saturated only during
      * writes of at least this size.
      *
-     * <p>Smaller writes do not count as saturation, even if the disk is syncing them all the time. Such a disk still
-     * has spare capacity, because more load would simply put more batches into each write.
+     * <p>A disk that is constantly busy with small writes is not saturated. It can still handle more load, because each
+     * write would simply carry more batches.
      */
     private static final long BULK_BYTES = 256 << 10;
 

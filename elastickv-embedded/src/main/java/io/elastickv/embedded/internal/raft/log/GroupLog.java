@@ -36,9 +36,15 @@ public final class GroupLog {
     private long forgottenUpToTerm;
 
     /**
-     * Each of the next four fields holds the number of the segment file with the group's newest record of one kind. The
-     * kinds are (1) term and vote, (2) commit index, (3) compaction, and (4) loss or recovery of entries. A field is 0
-     * if the group has no record of that kind.
+     * The next four fields tell which segment file holds the group's newest record of a certain kind, or are 0 if there
+     * is no such record. The kinds are, in order:
+     *
+     * <ul>
+     *   <li>term and vote
+     *   <li>commit index
+     *   <li>compaction
+     *   <li>loss or recovery of entries
+     * </ul>
      */
     private long hardStateSegment;
 
@@ -234,8 +240,9 @@ public final class GroupLog {
     }
 
     /**
-     * Applies a durable entry that is stored at {@code position}. This method and the methods for the other record
-     * kinds are called both after a write and during the replay at startup.
+     * Updates the group's state for a log entry that is now durable at {@code position}. This method is called after
+     * the entry is written, and also when the log is replayed at startup. The methods for the other record kinds are
+     * called in the same way.
      *
      * @return null on success, or otherwise the reason why the entry is invalid
      */

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
  * this index, the group is called <em>unanchored</em>.
  *
- * <p>When the replay at startup begins in the middle of the log, it does not know at first how far the group's log was
- * compacted. Until the replay learns the compacted index, it accepts entries that start at any index or skip indexes.
- * At the end of the replay, {@link #settle} checks that no uncompacted entry is missing.
+ * <p>Until the replay at startup knows how far a group's log was compacted, it cannot tell whether an entry is missing.
+ * It therefore accepts any first index, and accepts gaps between indexes. After the replay, {@link #settle} checks that
+ * all uncompacted entries are present.
  *
- * <p>When the replay finds a gap in the indexes, the entries before the gap are no longer needed. The entries in the
- * gap were in freed segment files, and a file is freed only after its entries have been compacted. Compaction always
- * covers a prefix of the log, so the entries before the gap have been compacted too.
+ * <p>At a gap in the indexes, the replay discards the entries before the gap. For example, suppose that entry 20
+ * follows entry 10. The files with entries 11 to 19 were freed, which happens only after those entries are compacted.
+ * Compaction proceeds from the start of the log, so the entries up to 10 are compacted too.
  *
  * <p>This class is not thread-safe.
  */
@@ -43,9 +43,8 @@ final class GroupState {
     /**
      * The index of the first entry. Normally the value is {@code base + 1}, the index after the last compacted entry.
      *
-     * <p>The first index can differ from {@code base + 1} during the replay at startup. If the oldest log files have
-     * been freed, the replay begins in the middle of the log. The replay then does not know {@code base} until it finds
-     * a record that states how far the log was compacted.
+     * <p>During the replay at startup, the first index can differ from {@code base + 1}. The oldest log files may have
+     * been freed, so the replay may see entries before it sees the compaction record that sets {@code base}.
      */
     long firstIndex;
 
@@ -55,9 +54,9 @@ final class GroupState {
     long commitIndex;
 
     /**
-     * Whether the most recent append discarded all earlier entries, because the new entry's index was not contiguous
-     * with theirs. Such an append happens only at startup, in a replay that starts in the middle of the log. If this
-     * field is true, the caller must also discard the file positions and the configurations of the earlier entries.
+     * Whether the last call to {@link #append} discarded all earlier entries because of a jump in the indexes. Such a
+     * jump is accepted only at startup, when the oldest log files have been freed. If this field is true, the caller
+     * must also forget the file positions and configurations of the discarded entries.
      */
     boolean restarted;
 
@@ -159,8 +158,8 @@ final class GroupState {
             return "compaction up to entry " + index + " of term " + term + " matches none of the entries " + firstIndex
                     + " to " + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            // The log is compacted up to index, but there is a gap between index and the first entry replayed so far. A
-            // later record in the log must either supply the entries in the gap or mark them as compacted.
+            // The entries directly after the compacted index have not been replayed. A later record must either supply
+            // those entries or state that they are compacted too.
             setBase(index, term);
             return null;
         } else if (hasEntries()) {
@@ -178,8 +177,8 @@ final class GroupState {
      * Returns whether a compaction record conflicts with the known entries or with the previous compaction. The record
      * states that the log is compacted up to the entry with the given {@code index} and {@code term}.
      *
-     * <p>Call this method only for a compaction that keeps the entries after {@code index}. A compaction that discards
-     * all entries is allowed to conflict with the discarded entries.
+     * <p>Do not call this method for a compaction that replaces the whole log. Conflicts are allowed in that case,
+     * because all known entries are discarded.
      */
     private boolean contradicts(long index, long term) {
         if (index == base) {

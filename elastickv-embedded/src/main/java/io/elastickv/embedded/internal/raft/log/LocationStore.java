@@ -185,7 +185,10 @@ final class LocationStore {
         }
     }
 
-    /** Discards the pages that refer only to segments before {@code start}. Deletes the file if it is then unused. */
+    /**
+     * Discards the stored locations for the log segments before {@code start}. Locations are discarded in whole pages,
+     * so a page that also covers a later segment is kept. Deletes the temporary file if it holds no more pages.
+     */
     void release(long start) {
         synchronized (this) {
             for (Iterator<Map.Entry<Long, Page>> all = pages.entrySet().iterator(); all.hasNext(); ) {

@@ -62,8 +62,8 @@ public final class LogBatch {
     /** The number of records that have passed validation. */
     int accepted;
     /**
-     * The number of this batch's records that are already visible to readers. For the next record, which is not visible
-     * yet, {@link #position} holds the position in the node's log.
+     * The number of this batch's records that are already visible to readers. {@link #position} is the log position of
+     * the first record that is not visible yet.
      */
     int published;
 
@@ -120,9 +120,13 @@ public final class LogBatch {
      * <p>The record also raises the group's commit index to at least {@code index}. If the log is already compacted up
      * to {@code index}, the record has no effect.
      *
-     * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. If the log contains that
-     * entry, the later entries are kept. If the log has no entry with that index and term, the checkpoint must have
-     * come from another replica. In that case all entries are discarded, and the log continues after {@code index}.
+     * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. There are two cases:
+     *
+     * <ul>
+     *   <li>The log contains that entry. The entries after it are kept.
+     *   <li>The log does not contain that entry, so the checkpoint came from another replica. All entries are
+     *       discarded, and the log continues at {@code index + 1}.
+     * </ul>
      */
     public LogBatch addBase(int groupId, long index, long term) {
         append(groupId, new Base(index, term), 0);
@@ -161,8 +165,9 @@ public final class LogBatch {
     }
 
     /**
-     * The log compaction record that {@link #addBase} adds. The thread that writes the batch sets {@code replacesAll}
-     * if all of the group's entries must be discarded, including those after {@code index}.
+     * A record which states that the group's log is compacted up to {@code index}; see {@link #addBase}.
+     * {@code replacesAll} means that the entries after {@code index} are discarded too. The thread that writes the
+     * batch sets that flag.
      */
     static final class Base {
         final long index;

@@ -59,9 +59,9 @@ final class LogFormat {
     static final byte RECORD_MARK = 8;
 
     /**
-     * {@code BASE_KEEPS_SUFFIX} and {@code BASE_REPLACES_ALL} specify whether a compaction keeps or discards the
-     * entries after the compacted index. The value is stored in one byte of the compaction record's header. In the
-     * record of a log entry, the same byte holds the entry's kind.
+     * {@code BASE_KEEPS_SUFFIX} marks a compaction record that keeps the entries after the compacted index.
+     * {@code BASE_REPLACES_ALL} marks a compaction record that discards them. The value is stored in one byte of the
+     * record header. In a log entry's record, that byte holds the entry's kind.
      */
     static final byte BASE_KEEPS_SUFFIX = 0;
 

@@ -34,17 +34,15 @@ import org.slf4j.LoggerFactory;
  * that the earlier frames were durable. The writer therefore marks a frame as a <em>barrier</em> if all earlier frames
  * are durable when the frame is written.
  *
- * <p>In {@code MEMORY} mode, the treatment of unsynced writes depends on what has crashed. If only the process has
- * crashed, the operating system still has all writes. Recovery then ignores the barrier marks and works as if every
- * write had been synced.
+ * <p>If only the process crashed while the log used {@link Durability#MEMORY}, the operating system still has all
+ * unsynced writes. Recovery then works as if every write had been synced, and does not need the barrier marks.
  *
  * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced write may be missing.
  * Recovery then records for every Raft group that acknowledged entries may have been lost.
  *
- * <p>After a crash of the operating system in {@code MEMORY} mode, unreadable data may simply be a write that was never
- * synced. Recovery therefore looks for a later barrier, which is a write marked to show that all earlier data was
- * durable. If a later barrier exists, the log is corrupt. If no later barrier exists, the log is cut off at the
- * unreadable data.
+ * <p>After an operating system crash in {@code MEMORY} mode, unreadable data may just be a write that was never synced.
+ * To find out, recovery looks for a later write that is marked "all earlier data is durable" (a barrier). If there is a
+ * barrier, the log is corrupt. If there is none, recovery truncates the log at the unreadable data.
  */
 final class LogRecovery {
 
@@ -214,10 +212,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // If the last segment is a reused file and the log was not closed cleanly, continue in a new segment.
-            // Recovery normally erases the remains of an interrupted write. In a reused file, the remains cannot be
-            // found, because they look like the file's old contents. If a new write at the same offset were also
-            // interrupted, the records of the two writes could be confused.
+            // Recovery normally erases the remains of an interrupted write. That is impossible in a reused file, where
+            // the remains look like the file's old contents. If a second write at the same offset were interrupted too,
+            // the records of the two writes could be confused. After an unclean shutdown, the log therefore leaves a
+            // reused file and continues in a new segment.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);

@@ -171,9 +171,8 @@ final class LogWriter implements Runnable {
      */
     void shrink(long start) {
         shrinkRequested = true;
-        // Submit a record that contains no new information, for two reasons. The submission wakes the writer thread.
-        // The record also becomes the first write in the new segment, and the old segments can be freed only after that
-        // write.
+        // Shrinking starts a new segment, and the old segments can be freed only after a write to the new segment.
+        // Submit a harmless record to cause that write. The submission also wakes the writer thread.
         submit(new LogBatch(LogBatch.UNAWAITED).add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, start, "")));
     }
 
@@ -218,8 +217,8 @@ final class LogWriter implements Runnable {
             commit.add(batch);
             queue.poll(); // Dequeue the batch only after commit.add has succeeded, so that a failure cannot lose it.
         }
-        // No batch may have been taken although the queue is not empty. Another thread may still be in the middle of
-        // adding its batch to the queue.
+        // The commit can be empty although the queue was not empty: relaxedPeek() returns null while another thread is
+        // still adding its batch.
         if (commit.isEmpty() || !commit.isQuick(starved)) {
             return false;
         }

@@ -18,10 +18,7 @@ import java.util.function.Supplier;
  * @param segmentBytes the file size at which a new segment is started. A single write (frame) that exceeds this size
  *     gets a segment of its own.
  * @param preallocateBytes the number of bytes that are filled with zeros at a time, ahead of the writes. Preallocating
- *     lets most syncs avoid writing file metadata. On ext4, an 8 KiB write and its sync took 205 us on average without
- *     preallocation. They took 127 us with 1 MiB steps, 101 us with 4 MiB steps, and 103 us with a fully preallocated
- *     segment. Steps of 4 MiB are thus as fast as full preallocation, so no background thread is needed to preallocate
- *     whole segments.
+ *     lets most syncs avoid writing file metadata; see {@link #DEFAULT_PREALLOCATE_BYTES} for measurements.
  * @param maxRecordBytes the maximum payload size of one entry
  * @param files the file system
  * @param salts supplies the salt of each new segment. The salt is a random number that is stored in the header of every
@@ -52,7 +49,17 @@ public record NodeLogOptions(
     /** The default segment size, 64 MiB. */
     public static final long DEFAULT_SEGMENT_BYTES = 64L << 20;
 
-    /** The default preallocation step, 4 MiB. */
+    /**
+     * The default preallocation step, 4 MiB. Steps of this size are as fast as preallocating a whole segment, so no
+     * background thread is needed for that. On ext4, an 8 KiB write and its sync took on average:
+     *
+     * <ul>
+     *   <li>205 us without preallocation
+     *   <li>127 us with 1 MiB steps
+     *   <li>101 us with 4 MiB steps
+     *   <li>103 us with a fully preallocated segment
+     * </ul>
+     */
     public static final int DEFAULT_PREALLOCATE_BYTES = 4 << 20;
 
     /**
@@ -61,8 +68,8 @@ public record NodeLogOptions(
     public static final int DEFAULT_MAX_RECORD_BYTES = 64 << 20;
 
     /**
-     * The default number of freed segment files that are kept for reuse. Two files are enough for the data that a node
-     * writes while further old segments are being freed.
+     * The default number of freed segment files that are kept for reuse. Two spare files give a node enough room to
+     * keep writing until more segments have been freed.
      */
     public static final int DEFAULT_MAX_SPARE_SEGMENTS = 2;
 

@@ -199,10 +199,9 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // Append a record which states that another segment follows. The record lets recovery detect that the
-                // next segment's file has been lost. Recovery reads the record only in that case. When the next file
-                // exists, its header gives an end offset for the current segment, and that offset lies just before the
-                // record.
+                // End this segment with a "continued" record, so that recovery notices if the next segment's file is
+                // lost. Normally recovery never reads this record. The next file's header states where this segment
+                // ends, and that end lies just before the record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());

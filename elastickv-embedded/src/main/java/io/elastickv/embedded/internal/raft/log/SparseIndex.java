@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The exact locations of the entries between two indexed entries are kept in the {@link LocationStore}. If those
  * locations are unavailable, a reader scans the file forward from the preceding indexed entry.
  *
- * <p>A group's new entry is indexed if any of these amounts has been written since the group's previous indexed entry:
+ * <p>A new entry is added to the index once any of these amounts has been written since the last indexed entry:
  *
  * <ul>
  *   <li>128 entries by this group
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>4 MiB by all groups together, which share the log
  * </ul>
  *
- * <p>Two kinds of entries are always indexed: the group's first entry in each segment file, and any entry that replaces
- * another entry. The group's entries between two indexed entries are therefore consecutive, have not been replaced, and
- * are in the same segment.
+ * <p>The group's first entry in each segment file is always indexed, and so is any entry that replaces another entry.
+ * From one indexed entry to the next, the entries therefore form a simple run: consecutive, never replaced, and in one
+ * file.
  */
 final class SparseIndex {
 
@@ -39,8 +39,8 @@ final class SparseIndex {
     private long[] positions = new long[4];
 
     /**
-     * For each indexed entry (point), the handle under which {@link #store} keeps the locations of the entries from
-     * that point up to the next point.
+     * One {@link #store} handle for each indexed entry. The handle retrieves the exact locations of that entry and of
+     * the unindexed entries that follow it.
      */
     private long[] handles = new long[4];
 
@@ -175,8 +175,8 @@ final class SparseIndex {
     record Points(long[] indexes, long[] positions, long[] handles, byte @Nullable [] newest) {
 
         /**
-         * Returns the locations of the entries from the given indexed entry (point) up to the next indexed entry.
-         * Returns null if the locations are not available. This method may read a file.
+         * Returns the exact locations of the indexed entry number {@code point} and of the unindexed entries that
+         * follow it. Returns null if the locations are not available. This method may read a file.
          */
         @Nullable
         EntryLocations locations(int point, LocationStore store) {

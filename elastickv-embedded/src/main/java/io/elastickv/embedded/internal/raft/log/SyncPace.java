@@ -21,8 +21,8 @@ final class SyncPace {
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * The duration from which a log write and its sync count as slow. The value is a quarter of the interval between an
-     * event loop's timer ticks. In the moving average of latencies, a longer duration counts as exactly this value.
+     * A log write counts as slow if the write and its sync take at least this long. The value is a quarter of the event
+     * loop's tick interval. Durations are also capped at this value before they enter the moving average.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -30,9 +30,10 @@ final class SyncPace {
      * The sync latency that an event loop tolerates when it is short of CPU time. Such an event loop may sync the log
      * itself if the last write and its sync took less than this limit.
      *
-     * <p>The limit equals the usual period of an operating system's CPU quota. After using up its quota, an event loop
-     * waits that long for a CPU anyway, so an equally long wait for the disk is tolerable. The measured latency also
-     * includes any wait for a CPU, so the disk may be faster than it appears.
+     * <p>The limit equals the usual period of an operating system's CPU quota. An event loop that has used up its quota
+     * waits that long for a CPU anyway, so it can wait equally long for the disk.
+     *
+     * <p>The measured latency of a sync includes any wait for a CPU, so the disk may be faster than it appears.
      */
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -44,12 +45,11 @@ final class SyncPace {
     private static final int PARTS = 10;
 
     /**
-     * The maximum size of the time budget for slow log writes. The duration of each slow write is subtracted from the
-     * budget. Event loops may sync the log themselves only while the budget is positive.
+     * The maximum allowance for slow log writes. Each slow write uses up its duration from the allowance, and the
+     * allowance refills over time. While the allowance is used up, event loops leave the syncing to the writer thread.
      *
-     * <p>A disk that several nodes share stalls for tens of milliseconds a few times per second. The time budget for
-     * slow writes absorbs one such stall. Event loops can thus keep writing the log themselves after the stall, instead
-     * of handing all following writes to the writer thread.
+     * <p>A disk that several nodes share stalls for tens of milliseconds a few times per second. This value is large
+     * enough that one such stall does not stop the event loops from writing the log themselves.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

@@ -52,8 +52,8 @@ final class TermRuns {
     }
 
     /**
-     * Forgets the terms of the entries before {@code index}, and records that the entry at {@code index} has
-     * {@code term}. No term needs to have been recorded for that entry before.
+     * Makes {@code index} the first known index, with the given term. The terms of earlier entries are forgotten. This
+     * method also works if no term was known for {@code index}.
      */
     void beginAt(long index, long term) {
         int drop = 0;

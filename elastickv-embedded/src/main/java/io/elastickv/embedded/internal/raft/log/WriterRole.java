@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  * previous holder writes an atomic reference when it releases the role, and the next holder reads the same reference.
  * That write and read establish a happens-before relationship between the two threads.
  *
- * <p>Queued work is never overlooked, even if thread A queues the work just as thread B gives up the right to write to
- * the log. At least one of the two threads sees the other thread's action, because each thread performs a volatile
- * write before a volatile read:
+ * <p>Thread A may queue work at the moment when thread B releases the writer role. The work is still never overlooked.
+ * Each thread makes its own change (a volatile write) before it checks for the other's change (a volatile read), so at
+ * least one check succeeds:
  *
  * <ul>
- *   <li>Thread A queues the work and then calls {@link #wake}. If A sees that the right to write is free, A wakes the
+ *   <li>Thread A queues the work and then calls {@link #wake}. If B has already released the role, that call wakes the
  *       writer thread.
- *   <li>Thread B calls {@link #release} and then checks the queue. If A did not see the release, B sees the queued
- *       work.
+ *   <li>Thread B calls {@link #release} and then checks the queue. If A called {@code wake} before the release, B finds
+ *       A's work in the queue.
  * </ul>
  */
 final class WriterRole {

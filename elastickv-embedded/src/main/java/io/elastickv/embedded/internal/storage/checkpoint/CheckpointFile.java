@@ -7,12 +7,12 @@ package io.elastickv.embedded.internal.storage.checkpoint;
  * @param number the number from which the file's name is derived; each replica numbers its files independently
  * @param length the length of the file in bytes
  * @param crc32c the CRC-32C checksum of the whole file
- * @param slots the slot range of the file. For a bucket file, the range contains the slots of all entries in the file.
- *     For a sessions file, the range runs from the shard's first slot to the shard's last slot.
- * @param lastChange a log index. For a sessions file, this is the checkpoint's index. For a bucket file, this is the
- *     index of the last log entry that changed the bucket. On one replica, equal {@code slots} and {@code lastChange}
- *     mean that the bucket is unchanged. This does not hold across replicas, because replicas can divide a watch's
- *     history into stored entries differently (ADR 0046).
+ * @param slots the slot range that the file covers. A bucket file holds key-value entries, all of which lie in this
+ *     range. A file of client sessions covers the whole shard, from its first slot to its last slot.
+ * @param lastChange for a bucket file, the index of the last log entry that changed the bucket; for a sessions file,
+ *     the checkpoint's index. Two bucket files of one replica have the same entries if {@code slots} and
+ *     {@code lastChange} are equal. Files of different replicas may still differ, because each replica packs the
+ *     changes recorded for watches in its own way (ADR 0046).
  * @param keys the number of keys in a bucket file, or 0 for a sessions file
  * @param keyBytes the approximate total length of the keys, which is used to size the off-heap maps when the file is
  *     loaded

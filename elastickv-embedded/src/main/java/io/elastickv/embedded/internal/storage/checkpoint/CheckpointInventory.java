@@ -50,8 +50,9 @@ final class CheckpointInventory {
      * The numbers of the data files that a new checkpoint may reuse. A file qualifies if this process wrote the file
      * from the replica's state, or loaded the replica's state from the file.
      *
-     * <p>A new checkpoint must not reuse any other data file, even an intact file. Such a file may divide a watch's
-     * history into different blocks (ADR 0046), and would then not match the rest of the new checkpoint.
+     * <p>Being intact does not make a data file reusable, because the same state can be stored in different ways. The
+     * changes recorded for a watch are packed into blocks, whose boundaries can vary (ADR 0046). A file with other
+     * boundaries than the replica's current state would not fit the rest of the new checkpoint.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 

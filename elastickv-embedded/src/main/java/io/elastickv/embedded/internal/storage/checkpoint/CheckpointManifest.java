@@ -75,7 +75,10 @@ public record CheckpointManifest(
             + CheckpointFormat.MAX_FILES * FILE_BYTES
             + Integer.BYTES;
 
-    /** Creates a manifest that has no merge state and whose sessions file has version 1. */
+    /**
+     * Creates a manifest for a shard that has not taken part in a shard merge. The file of client sessions has format
+     * version 1.
+     */
     public CheckpointManifest(
             int group,
             long index,

@@ -33,8 +33,8 @@ final class ChronicleBucket implements Bucket {
     private static final int EXPIRY_OFFSET = VERSION_OFFSET + Long.BYTES;
 
     /**
-     * The size of an ID followed by an int. Two things have this layout: an entry's reference to a large value, and the
-     * key of one piece of a large value.
+     * The size of a large value's ID (a long) followed by an int. In an entry that refers to a large value, the int is
+     * the value's length. In the key of one piece of the value, the int identifies the piece.
      */
     private static final int REFERENCE_BYTES = Long.BYTES + Integer.BYTES;
 

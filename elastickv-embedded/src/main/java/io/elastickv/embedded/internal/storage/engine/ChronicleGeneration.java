@@ -31,10 +31,16 @@ final class ChronicleGeneration {
         R read(long address, int size);
     }
 
-    /** The map may grow to this multiple of its capacity. This is a safety reserve; see {@link #isFull}. */
+    /**
+     * The factor by which Chronicle may grow the map beyond its planned capacity. The extra room is only a safety
+     * reserve, because {@link #isFull} stops writes much earlier.
+     */
     private static final double MAX_BLOAT_FACTOR = 10;
 
-    /** Lookups become slower when the map exceeds its capacity, so the map counts as full at this multiple. */
+    /**
+     * The map counts as full once it holds more than this factor times its planned capacity. Lookups become slower
+     * beyond the planned capacity.
+     */
     private static final double FULL_FACTOR = 1.5;
 
     // A map consists of segments. Listing the keys of one segment blocks writers, for about 0.5 ms at this segment

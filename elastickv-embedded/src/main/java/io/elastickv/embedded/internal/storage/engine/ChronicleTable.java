@@ -51,8 +51,8 @@ final class ChronicleTable {
     private static final class Part {
         final int depth;
         /**
-         * The old maps that are being emptied and may still hold keys of this part of the table. Several parts can
-         * share an old map.
+         * The maps that a resize has replaced but that are not empty yet. They may still hold keys of this
+         * {@code Part}. After a {@code Part} is divided, both halves refer to the same old maps.
          */
         final List<ChronicleGeneration> older;
         /** The capacity of the next map to create. */
@@ -179,8 +179,8 @@ final class ChronicleTable {
     }
 
     /**
-     * Sets the capacity of the next map for one part of the table. If that map would be too large, the part is divided
-     * first. The part must have no current map.
+     * Chooses the capacity of the next map that will hold the keys of {@code part}. If the keys would need too large a
+     * map, this method first divides {@code part} into halves. {@code part.current} must be null.
      */
     private void resize(Part part, TableSize contents, int factor) {
         if (contents.bytes() * Math.min(factor, 2) > maxMapBytes && contents.entries() > 1) {

@@ -47,8 +47,8 @@ final class GroupCounts {
     private static final int CHUNK_BYTES = 32 + 2 * CHUNK_BLOCKS * Long.BYTES;
 
     /**
-     * The records of one key group, such as a map. For each block of 64 slots, there is a bitmap of the slots that hold
-     * keys of the group, followed by a key count.
+     * The counters of one key group, such as the keys of one map. The slots are divided into blocks of 64. Each block
+     * has two longs: a bitmap of the slots that hold keys of the group, and the number of those keys.
      */
     private final class Group {
         private final AtomicReferenceArray<@Nullable AtomicLongArray> chunks =
@@ -62,7 +62,10 @@ final class GroupCounts {
             return get(block, 1);
         }
 
-        /** Returns the first block, starting at {@code first}, in which the group has a key, or {@link #BLOCKS}. */
+        /**
+         * Returns the first block of slots, at or after {@code first}, that holds a key of this group. Returns
+         * {@link #BLOCKS} if there is no such block.
+         */
         int nextBlock(int first) {
             int block = first;
             while (block < BLOCKS && occupiedSlots(block) == 0) {
@@ -79,8 +82,9 @@ final class GroupCounts {
         }
 
         /**
-         * Adds {@code change} to the key count of a block of slots. If {@code change} is positive, sets
-         * {@code slotBits} in the block's bitmap. Otherwise, clears those bits.
+         * Updates one block of 64 slots after keys were added (a positive {@code change}) or removed. Adds
+         * {@code change} to the block's key count. The slots in {@code slotBits} are marked as occupied after an
+         * addition, and as empty after a removal.
          */
         void change(int block, long slotBits, long change) {
             AtomicLongArray chunk = chunk(block / CHUNK_BLOCKS);

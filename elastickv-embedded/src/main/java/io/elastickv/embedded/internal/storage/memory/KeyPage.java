@@ -105,8 +105,8 @@ final class KeyPage {
     static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
         KeyPage keys = new KeyPage(page, 0);
         keys.seek(interval.from());
-        // Each record omits the prefix that it shares with the previous key. For the first record read here, the start
-        // of the interval has that same prefix, and can stand in for the previous key.
+        // To rebuild a key, copy its omitted prefix from the previous key. The key before the first record has not been
+        // decoded, but interval.from() starts with the same prefix, so use that instead.
         byte[] previous = interval.from();
         byte[] to = interval.to();
         for (int at = keys.start; at < keys.length; at = keys.end) {
@@ -151,10 +151,10 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // The first "matched" bytes of the previous record equal the search key, and that record is less than the
-            // search key. Compare "shared", the length of the prefix that this record shares with the previous record.
-            // If shared > matched, this record is also less than the search key. If shared < matched, this record is
-            // greater.
+            // Invariant: the previous key is less than the search key, and their first "matched" bytes are equal. The
+            // current key has "shared" leading bytes in common with the previous key. If shared > matched, the current
+            // key repeats the byte that made the previous key too small, so skip it. If shared < matched, the current
+            // key is greater than the search key.
             if (shared > matched) {
                 continue;
             }
@@ -205,8 +205,9 @@ final class KeyPage {
             page.set(bytes, removedStart, removedStart);
             return;
         }
-        // The next record omits a prefix that was taken from the removed key. The next record must now store the part
-        // of that prefix that its new predecessor does not have.
+        // The next record may rely on the removed key for its prefix, and must then store more bytes itself. For
+        // example, take the keys "a", "abc" and "abd". The record of "abd" stores only "d". After "abc" is removed, it
+        // must store "bd".
         readRecord(end);
         int newShared = Math.min(shared, removedShared);
         int inherited = shared - newShared;

@@ -63,8 +63,8 @@ final class KeyScan {
             return from;
         }
         int endHash = (int) Math.min(ScanIndex.END, endOrder - ScanPosition.order(slot.number, 0));
-        // Each read of a small slot sorts all keys of the slot. To avoid sorting again for each skipped key, read at
-        // least as many keys as the scan has skipped so far.
+        // Read ahead by the number of keys skipped so far (such as expired keys). Each read of a small slot sorts the
+        // whole slot, so many small reads would be slow.
         int wanted = limit - found.size();
         ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
         long nowMillis = slot.logTimeMillis();

@@ -50,8 +50,8 @@ final class RangeCounter {
     }
 
     /**
-     * Throws an exception if a move of slots to another store may have made the totals invalid during a count.
-     * {@code before} is the value of {@link #handOvers} at the start of the count.
+     * Throws {@link SlotMovedException} if slots were moving to another store at any time during a count, because the
+     * count may then be wrong. {@code before} is the value of {@link #handOvers} at the start of the count.
      */
     private void checkNoHandOver(int before, int last) {
         store.checkKept(last);

@@ -24,7 +24,7 @@ final class SharedBucket {
     private final BitSet members = new BitSet();
     private int membersInUse = 1;
 
-    /** The slots that belonged to a store that is now closed, and that still have entries in this bucket. */
+    /** The slots whose store has closed, but whose entries have not been removed from this bucket yet. */
     private List<Slot> orphans = List.of();
 
     /** Creates an instance whose only member is {@code slot}. */

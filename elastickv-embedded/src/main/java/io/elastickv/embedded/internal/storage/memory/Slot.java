@@ -229,7 +229,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
         changeCount++;
         KeyTree removed = keys.cut(interval);
         countKeys(-removed.size(), 0);
-        // The keys of one map are adjacent in key order, so one iteration can subtract all keys of a map.
+        // Update the key counters of the maps and of the system keys. A map's keys are adjacent in key order, so each
+        // map takes only one step.
         for (byte[] reserved : ReservedKeys.prefixes()) {
             KeyInterval candidates = KeyInterval.withPrefix(reserved);
             long end = removed.rank(candidates.to());
@@ -246,8 +247,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Subtracts the key at position {@code rank} of {@code removed} from the counters. If that key belongs to a map,
-     * subtracts all keys of that map in {@code removed} at once. Returns the number of subtracted keys.
+     * Updates the counters for the deleted key at position {@code rank} in {@code removed}. If the key belongs to a
+     * map, the same call also handles all other deleted keys of that map. Returns the number of keys handled.
      */
     private long subtractGroupAt(KeyTree removed, long rank) {
         byte[] key = removed.slice(rank, rank + 1).get(0);

@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
  * change a key that the reader has not reached yet, the writer first saves the old version. Only the first change of
  * each key is saved. The slot's lock guards this object.
  *
- * <p>A large range delete does not copy the deleted values into the snapshot. The deleted entries stay in the bucket
- * until the snapshot's reader has finished with the slot. The snapshot therefore needs to remember only the deleted
- * keys.
+ * <p>After a large range delete, the snapshot saves only the deleted keys and not their values. The values can still be
+ * read from the bucket, because they are not freed until the snapshot's reader has finished with the slot.
  */
 final class SlotCapture implements KeyTree.Pages {
 
@@ -62,7 +61,10 @@ final class SlotCapture implements KeyTree.Pages {
     /** The changed keys that did not exist in the snapshot. */
     private @Nullable KeyTree newKeys;
 
-    /** The keys of range deletes. The first tree collects the keys of all small ranges. */
+    /**
+     * The keys that range deletes have removed since the snapshot was opened. All small deletes share the first tree,
+     * and each large delete has its own tree.
+     */
     private List<KeyTree> deletedRanges = List.of();
 
     SlotCapture(BucketCapture part, Slot slot) {

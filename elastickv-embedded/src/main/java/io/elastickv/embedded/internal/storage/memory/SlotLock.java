@@ -6,8 +6,8 @@ import java.util.concurrent.locks.AbstractQueuedSynchronizer;
  * The reentrant read-write lock of one slot. A thread that holds the write lock may also take the read lock, but not
  * the other way around.
  *
- * <p>This class replaces {@code ReentrantReadWriteLock} for speed. A node has 16,384 slot locks, and each write takes a
- * random lock, so a lock is rarely in the processor's cache.
+ * <p>This class exists because it causes fewer CPU cache misses than {@code ReentrantReadWriteLock}. A node has 16,384
+ * slot locks, and writes are spread over all of them, so the needed lock is rarely cached.
  *
  * <p>A {@code ReentrantReadWriteLock} consists of several objects, and each object can cause a cache miss. It also
  * stores a reference to its owner thread, which makes the garbage collector rescan the lock's memory. A

@@ -67,8 +67,8 @@ final class SlotTable {
     }
 
     /**
-     * Returns the bucket of a slot for direct reads. Returns null if the slot does not exist, or if the bucket still
-     * holds entries of the slot that a range delete has removed.
+     * Returns the slot's bucket if keys can be read from the bucket directly. Returns null if the slot does not exist.
+     * Also returns null while a range delete is being cleaned up, because the bucket then still holds deleted entries.
      */
     @Nullable
     Bucket liveBucket(int slot) {
