@@ -130,8 +130,8 @@ public final class CallbackBatcher implements Runnable {
      * Switches the current thread to batching: from now on, the callbacks that this thread adds wait until the next
      * {@link #flush}.
      *
-     * <p>Event loops use batching because a callback wakes an application thread. That thread should not take the CPU
-     * before the loop has finished its iteration.
+     * <p>Event loops use batching because each callback wakes an application thread. Without batching, the woken thread
+     * could take the CPU away from the event loop in the middle of an iteration.
      */
     public void batchThoseOfThisThread() {
         batching.set(true);

@@ -287,7 +287,8 @@ public final class Store {
      */
     public CompletableFuture<Boolean> backOff(int attempt, long deadlineNanos) {
         long pauseNanos = router.scheduler().backoffNanos(attempt);
-        // An attempt that starts just before the deadline would time out with an unknown outcome.
+        // Give up if too little time would be left after the pause. The next attempt could time out, and the caller
+        // would then not know whether the write was applied.
         if (deadlineNanos - nanoTime() < pauseNanos + timeoutNanos / 10) {
             return CompletableFuture.failedFuture(new OverloadedException(
                     "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1)

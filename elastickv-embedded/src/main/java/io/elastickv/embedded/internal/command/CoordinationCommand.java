@@ -143,8 +143,13 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Carries out postponed work on the locks and ephemeral entries of a slot. Work is postponed while a transaction is
-     * in the way, or until a lock request of cluster version 2 expires. The result is {@link CommandResult.Done}.
+     * Carries out postponed work in a slot. The result is {@link CommandResult.Done}. There are two kinds of postponed
+     * work:
+     *
+     * <ul>
+     *   <li>Deleting an ephemeral entry whose key a transaction had locked.
+     *   <li>Granting a lock to waiters that were queued behind a request of cluster version 2, which has now expired.
+     * </ul>
      */
     record Settle(int slot) implements CoordinationCommand {
         @Override

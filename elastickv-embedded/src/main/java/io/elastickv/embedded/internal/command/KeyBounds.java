@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyBounds(byte[] from, byte @Nullable [] to) implements Writable {
 
-    /** The bound that follows a key of the maximum length is one byte longer than that key. */
+    /**
+     * A bound may be one byte longer than the longest key. To start a range just after a key, a zero byte is appended
+     * to that key.
+     */
     private static final int MAX_BOUND_BYTES = CommandLimits.MAX_KEY_BYTES + 1;
 
     @Override

@@ -127,9 +127,10 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * Requires that the range still contains exactly the entries that a transaction has read. Comparing the number of
-     * entries and their highest version is enough. A put always raises the highest version, and a delete or an expiry
-     * without a put lowers the number of entries.
+     * Requires that the range still contains exactly the entries that a transaction has read.
+     *
+     * <p>The check does not need to compare the entries one by one. If an entry was put, the highest version in the
+     * range has risen. If entries were only deleted or have expired, the number of entries has fallen.
      *
      * @param count the number of entries that have not expired
      * @param newestVersion the highest version of those entries, or 0 if there are none
@@ -166,8 +167,8 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * A condition that is always true, and that serves only to lock a range. Preparing a batch with this condition
-     * takes the lock. A transaction does so before reading the range.
+     * A condition that is always true, and that serves only to lock a range. Before a transaction reads the range, the
+     * transaction prepares a batch with this condition. The range stays locked while that batch is prepared.
      */
     record RangeLocked(KeyBounds keys) implements OnRange {
         @Override

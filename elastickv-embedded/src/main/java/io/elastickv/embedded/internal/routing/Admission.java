@@ -62,9 +62,11 @@ final class Admission {
     /**
      * Admits the operation if there is capacity and no other operation is waiting in the operation's queue.
      *
-     * <p>As an exception, a small operation that would be rejected instead of queued may overtake the waiting
-     * operations. A large operation never overtakes, because callers that keep retrying large rejected operations would
-     * starve the waiting operations.
+     * <p>As an exception, a small operation may overtake the queue if its caller cannot wait and would otherwise get a
+     * rejection.
+     *
+     * <p>A large operation never overtakes the queue. Callers that keep retrying large operations would otherwise take
+     * all free capacity, and the queued operations would starve.
      *
      * <p>Returns whether the operation was admitted.
      */
@@ -151,9 +153,9 @@ final class Admission {
     /**
      * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
      *
-     * <p>Admitting here also repairs a race. An operation that is about to be rejected is briefly counted as in flight,
-     * which can make a queued operation appear not to fit. If no other operation finishes afterwards, nothing else
-     * would start the queued operation.
+     * <p>A queued operation is normally admitted when another operation finishes, but a race can prevent that. An
+     * operation that is being rejected briefly counts as in flight, so the node may look full at just that moment. This
+     * method admits the queued operations that were missed in this way.
      */
     void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();

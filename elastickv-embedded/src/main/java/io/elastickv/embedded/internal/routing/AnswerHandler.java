@@ -87,7 +87,8 @@ final class AnswerHandler implements Attempts.Outcomes {
         operation.ticket = ticket;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
-            // Another attempt might not be answered before the deadline, which would make the outcome unknown.
+            // No ticket means that the deadline is near, so just wait for the deadline. If a further attempt timed
+            // out, the caller would not know whether the operation had an effect.
             client.retryIn(operation, operation.deadlineNanos - client.loop().nowNanos());
         } else {
             boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;

@@ -61,8 +61,9 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
     @Override
     public void answered(QueryResult result) {
         unlessDropped(() -> {
-            // Wait again, except if the same transaction blocks the query a second time while the lock table does not
-            // know that transaction. Nothing would wake the query in that case.
+            // If the query is still blocked, normally wait again. The lock table wakes the query when the blocking
+            // transaction ends, but only if the table knows that transaction. So if an unknown transaction blocks the
+            // query twice in a row, return the result instead of waiting.
             if (result instanceof QueryResult.Blocked again
                     && (!again.equals(lastResult) || table.hasIntent(again.blocker()))) {
                 await(again);

@@ -15,31 +15,37 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>If a transaction may already hold locks, the transaction's prepare or commit waits only for younger
- *       transactions. The wait may be for a younger transaction's prepare, commit or prepared writes. Such waits cannot
- *       form a cycle, so any other request may safely wait for a prepare or commit.
- *   <li>A transaction takes its key locks shard by shard, in ascending order of the slots. A request that breaks this
- *       order never waits for a key lock.
+ *   <li>A transaction that may already hold locks lets its prepare or commit wait only for younger transactions. This
+ *       rule covers waiting for another prepare, another commit, and prepared writes. Since only older transactions
+ *       wait for younger ones, these waits cannot form a cycle. All other requests can therefore safely wait for a
+ *       prepare or commit.
+ *   <li>A transaction takes its key locks shard by shard, from the lowest slot to the highest. If a transaction later
+ *       requests locks out of this order, that request never waits for a key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other
  *       request.
  * </ul>
  *
- * If the rules forbid a request to wait for a conflicting request, the ages of the two transactions decide. The request
- * of the older transaction goes ahead of the conflicting request. The request of the younger transaction gives up. This
- * class is not thread-safe.
+ * Sometimes two requests conflict, and waiting could cause a deadlock. The older transaction then wins. If the new
+ * request belongs to the older transaction, the new request goes ahead. If the new request belongs to the younger
+ * transaction, the new request gives up.
+ *
+ * <p>This class is not thread-safe.
  */
 final class Conflicts {
 
     /**
-     * The lifetime of a key lock. This is also the longest time for which key locks and other waiting requests can
-     * delay a plain write. The documentation promises two seconds, which leaves the remainder for replicating the
-     * write.
+     * The lifetime of a key lock.
+     *
+     * <p>This time also limits how long a plain write waits for key locks and for other queued requests. The
+     * documentation promises a delay of less than two seconds. The limit is 200 ms lower, to leave time for replicating
+     * the write.
      */
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
 
     /**
-     * A placeholder transaction for a waiting request that belongs to no transaction. Every real transaction is younger
-     * than the placeholder.
+     * A dummy transaction that is older than every real transaction. A request that gives up is told which transaction
+     * has won. If no real transaction has won, for example because the winner is a plain write, this dummy is named
+     * instead.
      */
     static final Blocker OLDEST = new Blocker(new TransactionId(Long.MIN_VALUE, 0, 0, 0), 0, false);
 
@@ -50,7 +56,10 @@ final class Conflicts {
 
     record Proceed() implements Decision {}
 
-    /** Wait until {@code other} leaves the table or takes its locks, but for at most {@code maxNanos}. */
+    /**
+     * The decision to wait for the conflicting request {@code other}. The wait ends when {@code other} leaves the lock
+     * table, when {@code other} is granted its locks, or after {@code maxNanos}.
+     */
     record WaitFor(LockRequest other, long maxNanos) implements Decision {
         WaitFor(LockRequest other) {
             this(other, Long.MAX_VALUE);
@@ -126,7 +135,8 @@ final class Conflicts {
         if (patienceNanos <= 0) {
             return PROCEED;
         }
-        // An attempt that has locks here must not queue behind the requests that wait for those locks.
+        // A lock request skips the queue if its transaction attempt already holds locks in this shard. The queued
+        // requests may be waiting for those locks, so waiting behind them could deadlock.
         if (!locks || locksOf(request.owner()).isEmpty()) {
             LockRequest waiter = waiters.predecessor(request);
             if (waiter == null && locks) {

@@ -99,7 +99,8 @@ final class FootprintIndex {
         for (NavigableMap<Long, LockRequest> queue : conflictingQueues(request.footprint)) {
             found = later(found, queue, before, foreign);
         }
-        // Two ranges of a slot need not overlap, so each candidate has to be compared with the request.
+        // These queues hold all requests for ranges in the same slots, including ranges that do not overlap this
+        // request. Check each of them for a real conflict.
         for (NavigableMap<Long, LockRequest> queue : rangeQueues(request.footprint)) {
             found = later(found, queue, before, foreign.and(other -> other.footprint.conflictsWith(request.footprint)));
         }
@@ -141,7 +142,10 @@ final class FootprintIndex {
         return queues.values();
     }
 
-    /** Returns the last matching request of the queue if that request arrived after {@code found}, else found. */
+    /**
+     * Returns the later of two requests: {@code found}, and the queue's last matching request before the position
+     * {@code before}.
+     */
     private static @Nullable LockRequest later(
             @Nullable LockRequest found,
             NavigableMap<Long, LockRequest> queue,

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 final class KeyRelief {
 
     /**
-     * The fraction of the leader's write capacity that all relieved keys of a shard share. The remainder is left for
-     * the other keys.
+     * The fraction of the leader's write capacity that all rate-limited hot keys of a shard may use together. The
+     * remainder is left for the other keys.
      */
     static final double SHARE = 0.5;
     /**
@@ -33,8 +33,8 @@ final class KeyRelief {
      */
     private static final double NANOS_PER_WRITE = 10_000;
     /**
-     * Converts the measured apply time to the full cost of applying a write, including the work in the log. The
-     * placement planner uses the same factor.
+     * The measured time to apply a write leaves out the related work in the log. Multiplying the measured time by this
+     * factor accounts for that work. The placement planner uses the same factor.
      */
     private static final double APPLY_FACTOR = 2;
     /** The apply time per write that is assumed when there are too few writes for a measurement. */

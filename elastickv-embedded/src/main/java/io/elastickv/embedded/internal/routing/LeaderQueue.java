@@ -48,8 +48,9 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     private final LockTable table;
 
     /**
-     * Identifies the shard state for which the lock table was filled, so that a replaced state can be detected. The
-     * reference is weak so that a replaced state can be garbage collected.
+     * The shard's prepared transactions, as last seen by this class. If the shard now has a different {@code Intents}
+     * object, the shard's state was replaced and the lock table must be reset. The reference is weak so that the old
+     * state can be garbage collected.
      */
     private WeakReference<Intents> knownIntents = new WeakReference<>(null);
 
@@ -61,7 +62,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     /** Counts the proposals whose keys the table does not track. */
     private long plainWrites;
 
-    /** The number of proposed plain writes, counted like {@link #plainWrites}, that are all known to have ended. */
+    /**
+     * How many of the proposals counted in {@link #plainWrites} are known to have ended. If the two counters are equal,
+     * none of those proposals is in flight.
+     */
     private long settledPlainWrites;
 
     LeaderQueue(Replica group, ShardStateMachine machine) {
@@ -171,7 +175,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         scheduleTimers();
     }
 
-    /** Returns whether this replica is the leader. Empties the table if the leadership or the slots have changed. */
+    /**
+     * Returns whether this replica is the leader. As a side effect, empties the lock table if the leadership or the
+     * shard's slots have changed since the previous call.
+     */
     private boolean leads() {
         ReplicaStatus status = group.status();
         long currentTerm = status.role() == Role.LEADER && group.serves() ? status.term() : NOT_LEADING;
@@ -189,7 +196,10 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         return term != NOT_LEADING;
     }
 
-    /** Ticks regularly while the table has contents, so that a change of the leadership or the slots is noticed. */
+    /**
+     * Schedules the lock table's next timeout. While the table is not empty, also keeps a periodic tick running, which
+     * checks whether the leadership or the shard's slots have changed.
+     */
     void scheduleTimers() {
         if (!ticking && !table.isEmpty()) {
             ticking = true;
@@ -240,15 +250,15 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * Handles a command whose transaction must give up in favor of another transaction. A client that has sent
-         * {@link WaitTerms} gets a conflict response. Other clients do not understand that response and expect a
-         * command result:
+         * Handles a command whose transaction has lost a conflict and must give up. A client that has sent
+         * {@link WaitTerms} gets a special conflict response. A client of cluster version 2 sends no such terms and
+         * understands only ordinary command results. For such a client, there are two cases:
          *
          * <ul>
-         *   <li>A prepare of cluster version 2 is answered directly as blocked. This is safe because the client reacts
-         *       by aborting the transaction in all slots.
-         *   <li>Any other command is proposed despite the conflict. An earlier attempt may have been applied, so only
-         *       the log can give the true result.
+         *   <li>A prepare is not proposed, and gets the result {@code Blocked}. Even if an earlier attempt of the
+         *       prepare was applied, this answer is safe, because the client then aborts the transaction in all slots.
+         *   <li>A command other than a prepare is proposed despite the conflict. The command may be a retry of a
+         *       command that was already applied. Only applying the log entry reveals the true result.
          * </ul>
          */
         @Override

@@ -32,7 +32,10 @@ final class LockRequest {
         PREPARE,
         /** The commit of a transaction that holds locks. */
         COMMIT,
-        /** A request for key locks whose transaction holds locks only in shards with lower slots. */
+        /**
+         * A request for key locks that follows the lock order, from low slots to high slots. Any locks that the
+         * transaction already holds are in shards with lower slots.
+         */
         ORDERED_LOCK,
         /** Any other request for key locks. */
         UNORDERED_LOCK,

@@ -103,9 +103,10 @@ final class LockTable {
     }
 
     /**
-     * Returns the prepared transactions whose locks keep a request waiting. The leader may abort these transactions. A
-     * waiting prepare or commit does not count as such a request, because one slow commit is no reason to abort
-     * another.
+     * Returns the prepared transactions that keep other requests waiting. The leader may abort these transactions.
+     *
+     * <p>A transaction is not included if only prepares and commits are waiting for it. One slow commit is no reason to
+     * abort another.
      */
     Set<TransactionId> blockingTransactions() {
         Set<TransactionId> blocking = new HashSet<>();
@@ -136,7 +137,10 @@ final class LockTable {
         return conflicts.committing.conflict(request) != null;
     }
 
-    /** Adds a write or a lock request. The request's caller may be called before this method returns. */
+    /**
+     * Adds a write or a lock request. The request's callback ({@link LockRequest.Caller}) may run before this method
+     * returns.
+     */
     void submit(LockRequest request) {
         enter(request);
         undecided.put(request.sequence, request);

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaChooser {
 
     /**
-     * One in this many attempts goes to the leader even if the leader appears unreachable. A leader can appear
-     * unreachable merely because the connection is new.
+     * Even if the leader appears unreachable, every fourth attempt still goes to the leader. A healthy leader can
+     * appear unreachable while the connection to it is new.
      */
     private static final int ATTEMPTS_PER_SILENT_LEADER = 4;
 

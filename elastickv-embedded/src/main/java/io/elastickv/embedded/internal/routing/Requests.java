@@ -170,8 +170,8 @@ public final class Requests {
      * moved to another shard, the route table is updated and the result is {@link QueryResult.WrongShard}. Must be
      * called through {@link #whenOpen}.
      *
-     * @param dividedBy the route table in which {@code owner} owns all the slots of the query, or null if slot
-     *     ownership does not matter
+     * @param dividedBy the route table that the caller used to group the slots by shard, or null if the query does not
+     *     depend on which slots the shard owns
      */
     public void readOfSeveral(
             @Nullable RouteTable dividedBy,

@@ -45,9 +45,8 @@ final class RouteBook {
     /**
      * Records the given claims.
      *
-     * @return whether the route table has changed, meaning that some slot has a new owner or a later epoch (ownership
-     *     version). A later epoch alone counts as a change, because other nodes accept an owner only if they are told a
-     *     recent enough epoch.
+     * @return whether any slot has a new owner or a later epoch (ownership version). A later epoch matters even if the
+     *     owner is the same. This node passes its routes on, and other nodes ignore a route whose epoch is too old.
      */
     boolean learn(Collection<Claim> claims) {
         boolean changed = false;

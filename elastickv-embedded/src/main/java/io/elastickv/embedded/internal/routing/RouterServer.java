@@ -190,7 +190,8 @@ final class RouterServer {
                     responder.reply(wrongShard(List.of(request.slot())));
                     return;
                 }
-                // A replica that applies its own proposal was the leader, so the response needs no leader hint.
+                // The response need not name the leader. The client has reached the right node, because only a leader
+                // can have proposed the command.
                 responder.reply(
                         RouterProtocol.response(Status.OK, 0, null, ResultCodec.encode((CommandResult) result)));
             }

@@ -34,7 +34,10 @@ final class SessionWindow {
      * session may be waiting for those locks, so a release must be possible even in a full session.
      */
     private static final int RESERVED_COMMANDS = 4_096;
-    /** A full session is replaced by a new session if fewer than this many of its commands are in flight. */
+    /**
+     * The threshold for replacing a full session. A session is full when its oldest unanswered command is too far
+     * behind its newest. If fewer than this many commands are unanswered at that point, a new session takes over.
+     */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;
     /**
      * The maximum number of replaced sessions that may still have commands in flight. This limit also bounds the number

@@ -111,8 +111,8 @@ abstract class ShardOperation {
         @Nullable
         ClientSession home;
         /**
-         * The sequence number below which the command acknowledges all results. Used after the command has moved to
-         * another shard.
+         * Tells the shard that the results of all lower sequence numbers may be discarded. The value is saved here when
+         * the command moves to another shard, and is sent with the attempts there.
          */
         long ackedBelow;
         /** The command's position in its session. Only the event loop of {@link #home} uses this field. */
@@ -143,8 +143,9 @@ abstract class ShardOperation {
     /** A query. */
     static final class Read extends ShardOperation {
         /**
-         * The query. If a range query had to advance the time in the shard's log, the query is replaced by a copy that
-         * judges expiry by that time.
+         * The query to send. If a range query finds a newly expired key, the client advances the time in the shard's
+         * log and retries. For the retry, this field is replaced by a copy of the query that checks expiry at that
+         * fixed time.
          */
         Query query;
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */

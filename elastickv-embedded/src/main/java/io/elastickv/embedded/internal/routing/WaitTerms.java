@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  * thus tell a waiting request from a lost request. The answer contains a number, the ticket. By sending the ticket with
  * the next attempt, the client keeps the request's place in the queue.
  *
- * @param waitMillis how long the leader may hold the attempt; a value below {@link #MAX_WAIT_MILLIS} means that no
- *     further attempt will follow
+ * @param waitMillis how long the leader may keep this attempt waiting. A value below {@link #MAX_WAIT_MILLIS} marks the
+ *     last attempt, because the client's deadline is near.
  * @param ticket the ticket from the answer to the previous attempt, or {@link #NO_TICKET}
  * @param stated whether the client has sent these conditions explicitly. Only such a client understands the answers
  *     "still waiting" and "conflict".

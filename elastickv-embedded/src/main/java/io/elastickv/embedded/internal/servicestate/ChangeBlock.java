@@ -13,11 +13,12 @@ import java.util.UUID;
  * components of this record are encoded in the entry's key. A history can therefore be indexed without reading any
  * values.
  *
- * <p>A block is stored in the highest slot that any of its changes belongs to. This choice has two advantages:
+ * <p>The changes in one block can belong to different slots. The block is stored in the highest of those slots, which
+ * has two advantages:
  *
  * <ul>
- *   <li>The blocks of a busy watch gather in a few slots, whose size stays steady. Blocks in random slots would make
- *       the storage engine shrink and grow its tables repeatedly.
+ *   <li>The blocks of a busy watch nearly all end up in the same few high slots, so those slots keep a steady size. If
+ *       blocks were spread over random slots, the storage engine would repeatedly grow and shrink each slot's table.
  *   <li>A shard merge moves the lowest slots first. The merge therefore never copies a block that also holds changes of
  *       slots that stay behind.
  * </ul>

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The recorded changes of one watch on a shard. A feed normally has one {@link History}.
  *
- * <p>After a shard merge, a feed can have several histories, each for different slots. Each history has a floor, which
- * is the position from which its changes are complete. The floors come from the logs of different shards and may
- * therefore differ.
+ * <p>After a shard merge, a feed can have several histories, each for different slots. Each history holds all changes
+ * from some log position on, called the history's floor. Histories that came from different shards may have different
+ * floors.
  */
 final class Feed {
     static final Changes UNWATCHED = new Changes(Changes.Status.UNWATCHED, List.of());
@@ -58,8 +58,8 @@ final class Feed {
      * <p>Histories with the same floor are always joined, because that loses no changes. Histories that came from the
      * same merged shard usually have the same floor.
      *
-     * <p>If too many histories remain, the histories with the closest floors are joined too, because that loses the
-     * fewest changes.
+     * <p>If too many histories remain, histories with different floors (start positions) are joined too. Such a join
+     * loses the changes between the two floors, so the pair with the closest floors is joined first.
      */
     void joinHistories() {
         while (true) {

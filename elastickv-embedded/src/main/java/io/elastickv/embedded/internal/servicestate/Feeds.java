@@ -45,7 +45,8 @@ public final class Feeds {
      * if there is nothing that can expire.
      *
      * @param bytes the amount that counts toward the size limit
-     * @param storedBytes the memory that dropping all changes would free in the store; at most {@code bytes}
+     * @param storedBytes the part of {@code bytes} that the changes occupy in the store, and that dropping all changes
+     *     would free there
      * @param oldestMillis the log time of the oldest change
      * @param nextExpiryMillis the log time at which the first watch registration expires
      */
@@ -180,7 +181,10 @@ public final class Feeds {
         return limits;
     }
 
-    /** Stores a node's size limit and drops old changes. {@link #endCommand} then enforces the size limit. */
+    /**
+     * Applies a {@link LimitHistory} command. Stores the size limit that the command sets for one node, and drops the
+     * changes that have reached the command's maximum age. The size limit is enforced later, by {@link #endCommand}.
+     */
     public void limit(LimitHistory command) {
         if (feeds.isEmpty()) {
             limits.clear();
@@ -228,7 +232,10 @@ public final class Feeds {
         return feeds.isEmpty();
     }
 
-    /** Passes on the keys and the size of each unexpired history that starts within a range of slots. */
+    /**
+     * Calls {@code action} for each unexpired watch history whose first slot is in the given range. The action receives
+     * the watched keys and the history's size in bytes.
+     */
     public void forEachHistory(int firstSlot, int lastSlot, long nowMillis, ObjLongConsumer<KeySelector> action) {
         for (History history : histories()) {
             if (history.firstSlot >= firstSlot

@@ -45,8 +45,9 @@ public record Footprint(
         /**
          * Returns whether a lock of this kind blocks readers at the given time.
          *
-         * <p>A shared lock normally admits readers, but blocks them once the locked key has expired. The lock holder
-         * has read the key as present. The holder must therefore commit before any reader sees the key as expired.
+         * <p>A shared lock normally admits readers, but blocks them once the locked key has expired. The transaction
+         * that holds the lock saw the key before the expiry, and relies on the key being present. That transaction must
+         * therefore finish before any reader sees the key as absent.
          */
         boolean blocksReaders(long nowMillis) {
             return exclusive || (expiresAtMillis != 0 && expiresAtMillis <= nowMillis);
@@ -117,9 +118,9 @@ public record Footprint(
     }
 
     /**
-     * Returns the keys that a transaction's command of cluster version 2 needs. In that version, a get step locks its
-     * key for an update. The get step therefore waits for other locks like a write, although its own lock still admits
-     * readers.
+     * Returns the keys that a transaction's command of cluster version 2 needs before it can run. All steps count as
+     * exclusive here, even a get. In version 2, a get takes an update lock: the get waits for other locks as a write
+     * does, but afterwards does not block readers.
      */
     private static Footprint ofLegacyRequest(TransactionId owner, Command.AtomicBatch batch) {
         Footprint footprint = ofBatches(owner, List.of(batch), true);
@@ -130,7 +131,8 @@ public record Footprint(
     /**
      * Returns the combined footprint of the given batches.
      *
-     * @param legacy whether reading a key that has an expiry is an exclusive access, as in cluster version 2
+     * @param legacy whether to follow the rules of cluster version 2, in which a condition on a key with an expiry
+     *     needs exclusive access to the key
      */
     static Footprint ofBatches(@Nullable TransactionId owner, List<Command.AtomicBatch> batches, boolean legacy) {
         Map<ByteKey, Access> keys = new LinkedHashMap<>();

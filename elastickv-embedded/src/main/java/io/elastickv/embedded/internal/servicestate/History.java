@@ -141,7 +141,10 @@ final class History {
         return ReservedKeys.system(ReservedKeys.FEED, firstSlot, name);
     }
 
-    /** Records a change of the current command. A change that is too large for a system entry resets the watch. */
+    /**
+     * Records a change of the current command. If the change is too large to store, the history is cleared instead, and
+     * the watch's subscribers are reset.
+     */
     void append(KeyChange change) {
         RecordedChange recorded = new RecordedChange(change, entries.now());
         if (recorded.bytes() - RecordedChange.OVERHEAD_BYTES >= CommandLimits.MAX_VALUE_BYTES) {

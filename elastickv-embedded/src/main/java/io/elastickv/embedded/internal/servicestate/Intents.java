@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
  *
- * <p>A shared lock blocks readers once the locked key has expired, so the lookups need a time. A query must pass the
- * later of two times: the query's own read time, and the latest timestamp in the shard's log.
+ * <p>Looking up a blocking transaction requires the current time, because a shared lock starts to block readers when
+ * the locked key expires. A query must pass its own read time or the latest timestamp in the shard's log, whichever is
+ * later.
  */
 public final class Intents {
     private record KeyLock(Intent intent, Access access) {}
@@ -76,8 +77,9 @@ public final class Intents {
     }
 
     /**
-     * Registers a listener like {@link #onRemoved}. The removed transaction may have been conditional on holding
-     * certain distributed locks (fences). The listener receives the key of each of those locks.
+     * Registers a listener that is notified when a prepared transaction stops relying on a distributed lock. A
+     * transaction can be conditional on holding such locks (fences). When the transaction ends in a slot, the listener
+     * receives the key of each of those locks.
      */
     void onFenceReleased(Consumer<byte[]> listener) {
         onRemoved(intent -> intent.batch().requirements().stream()

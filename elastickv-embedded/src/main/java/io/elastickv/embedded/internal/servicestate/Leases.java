@@ -85,7 +85,10 @@ public final class Leases {
         return ReservedKeys.system(ReservedKeys.QUEUE, KeySlot.of(name), name);
     }
 
-    /** Returns the name for a result of {@link #keyOf}, or an empty name for any other key. */
+    /**
+     * Returns the name of the lock that is stored under {@code key}. This is the inverse of {@link #keyOf}. Returns an
+     * empty name if the key is not a system key.
+     */
     static byte[] nameOf(byte[] key) {
         ByteBuffer name = ReservedKeys.isSystem(key) ? ReservedKeys.nameOf(key) : ByteBuffer.allocate(0);
         byte[] bytes = new byte[name.remaining()];
@@ -94,8 +97,8 @@ public final class Leases {
     }
 
     /**
-     * Returns the earliest time at which a new fencing token would be larger than all tokens that the stored lock has
-     * issued. Fencing tokens are derived from the time.
+     * Returns the earliest time that yields a fencing token larger than all tokens of a lock so far. Fencing tokens are
+     * derived from the time. {@code queue} is the lock's stored entry.
      */
     public static long millisAboveTokens(byte[] queue) {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
@@ -158,8 +161,8 @@ public final class Leases {
             SessionRecord record = sessions.record(command.session(), ticket.slot());
             StoredTicket stored = record == null ? null : record.tickets.get(ticket.number());
             if (stored != null && stored.state() == State.REVOKED) {
-                // Report the revoked lock in the answer to the renewal. The owner's long poll, which normally reports
-                // this, may be failing, and the owner must not keep renewing a lock that it has lost.
+                // Tell the owner in this answer that the lock was revoked. The owner normally learns this from a long
+                // poll, but that poll may be failing. The owner would then keep renewing a lock that it has lost.
                 sessions.remove(stored);
                 lost.add(ticket);
             } else if (record != null && stored != null) {

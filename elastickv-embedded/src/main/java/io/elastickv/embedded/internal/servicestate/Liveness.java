@@ -6,10 +6,12 @@ import java.util.concurrent.TimeUnit;
  * Decides whether the coordinator of a transaction has abandoned the transaction (ADR 0043). The state is local to a
  * replica. Only {@link #probeEnded} and {@link #workEnded} may be called outside the apply thread.
  *
- * <p>In an overloaded shard, a coordinator's heartbeats can wait in the log for seconds, so a live coordinator may look
- * dead. Before aborting a transaction, the leader therefore sends an empty entry (a probe) through the log. Once the
- * probe has been applied, all earlier heartbeats have been applied too. The probe's duration shows how late further
- * heartbeats may be.
+ * <p>In an overloaded shard, heartbeats can be delayed in the log for seconds, so a live coordinator may look dead.
+ * Before aborting a transaction, the leader therefore appends an empty log entry, called a probe. Once the probe has
+ * been applied, all earlier heartbeats have been applied too.
+ *
+ * <p>The leader also measures how long the empty log entry took. The slower the log is, the longer the leader keeps
+ * waiting for a further heartbeat.
  *
  * <p>If a transaction has kept other requests waiting for too long, the transaction is aborted even though its
  * heartbeats still arrive. This can happen when the commit is waiting for an unavailable shard.
@@ -39,14 +41,16 @@ public final class Liveness {
     private static final long MAX_STEP_MILLIS = 300;
 
     /**
-     * The time without a heartbeat after which the leader sends a probe, an empty log entry that flushes out delayed
-     * heartbeats. The value is chosen so that the next check happens after about two seconds without a heartbeat.
+     * After this time without a heartbeat, the leader checks whether heartbeats are merely delayed in the log. To do
+     * so, the leader appends an empty log entry (a probe). The leader's next periodic check, about two seconds after
+     * the last heartbeat, can then abort the transaction.
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
     /**
-     * The leader measures how long an empty entry (a probe) takes through the log. The leader then waits this many
-     * times as long for a delayed heartbeat.
+     * Sets how long the leader waits for a delayed heartbeat, as a multiple of the log's latency. The latency is
+     * measured with an empty log entry (a probe). For example, if the probe took 100 ms, the leader waits another 400
+     * ms.
      */
     private static final int PROBE_DURATIONS = 4;
 
@@ -92,9 +96,11 @@ public final class Liveness {
     }
 
     /**
-     * Creates the tracker for a committed transaction, in the shard that recorded the commit. Finishing a committed
-     * transaction early does no harm, so the leader does not first probe for delayed heartbeats. This leader therefore
-     * acts before the leaders of the other shards begin the same work.
+     * Creates the tracker for a committed transaction, in the shard that recorded the commit.
+     *
+     * <p>Finishing a committed transaction early does no harm, so this shard's leader does not wait for delayed
+     * heartbeats. The leaders of the transaction's other shards do wait. This leader therefore gets to finish the
+     * transaction first.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);

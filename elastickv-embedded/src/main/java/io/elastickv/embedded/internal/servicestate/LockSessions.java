@@ -37,8 +37,8 @@ final class LockSessions {
         final NavigableMap<Integer, SessionRecord> records = new TreeMap<>();
 
         /**
-         * The session's tickets (lock requests) that are no longer waiting, such as granted and revoked tickets. The
-         * tickets are in the order of their last change.
+         * The tickets (lock requests) to report to the session's owner, ordered by the time of their last change. These
+         * are the tickets that are no longer waiting, for example because they were granted or revoked.
          */
         final NavigableMap<Position, StoredTicket> news = new TreeMap<>();
     }

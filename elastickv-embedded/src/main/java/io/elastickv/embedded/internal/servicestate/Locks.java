@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  * requests that belong to sessions are in the lock's {@link LockQueue}. Both kinds take their fencing tokens from the
  * {@link TicketQueue}.
  *
- * <p>A lock that has session requests accepts no new version 2 request. The version 2 requests are therefore always
- * ahead of the session requests.
+ * <p>Once a lock has a request that belongs to a session, the lock refuses new requests of cluster version 2. Any
+ * version 2 request therefore arrived earlier than all session requests, and is ahead of them in the queue.
  */
 final class Locks {
     /** The maximum number of session tickets that hold or wait for one lock. */
@@ -42,8 +42,8 @@ final class Locks {
     final NavigableMap<Name, LockQueue> queues = new ConcurrentSkipListMap<>();
 
     /**
-     * The times at which locks must be checked again. A lock is listed if its waiters are queued behind requests of
-     * cluster version 2. The time is the earliest expiry of those version 2 requests.
+     * For each lock whose waiters are queued behind requests of cluster version 2, the time at which the first of those
+     * requests expires. The lock is checked again at that time, because a waiter may then get its turn.
      */
     private final NavigableMap<Name, Long> recheckAtMillis = new TreeMap<>();
 
@@ -230,8 +230,9 @@ final class Locks {
     }
 
     /**
-     * Applies a lock command of cluster version 2. For a lock that has no requests of sessions, the effect of this
-     * command must stay the same in all future releases.
+     * Applies a lock command of cluster version 2.
+     *
+     * <p>Future releases must not change the effect of this command on a lock that has only version 2 requests.
      */
     CommandResult execute(LeaseCommand command) {
         byte[] key = Leases.keyOf(command.name());

@@ -25,9 +25,9 @@ final class PendingChanges {
 
     private record Pending(History history, KeyChange change) {
         /**
-         * Returns the key by which the changes of a command are sorted. A history that stores several changes per entry
-         * needs the changes sorted by position. For all other histories the key is constant, so that the changes keep
-         * the order that they had under cluster version 2.
+         * Returns the sort key for the changes of one command. If the history stores several changes per entry, the
+         * changes are sorted by position. Otherwise all changes get the same sort key and so stay in their original
+         * order, as in cluster version 2.
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;

@@ -35,8 +35,9 @@ final class PrefixIndex<T> {
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {
-                // The candidate is not a prefix of the key. Continue with the bytes that the two have in common: a
-                // longer prefix of the key would sort after the candidate, and would already have been found.
+                // The candidate is not a prefix of the key, so continue the search at their common prefix. For example,
+                // with the key "abz" and the candidate "abc", continue at "ab". This skips nothing: a longer prefix,
+                // such as "abz", sorts after the candidate and would already have been found.
                 candidate = sorted.floorEntry(Arrays.copyOf(key, common));
             }
         }

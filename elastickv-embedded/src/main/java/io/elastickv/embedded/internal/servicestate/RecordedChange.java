@@ -12,8 +12,9 @@ import io.elastickv.embedded.internal.command.KeyChange;
  */
 record RecordedChange(KeyChange change, long millis, int bytes) {
     /**
-     * The amount that each change counts in addition to its encoded size. The amount covers the objects and index
-     * entries that a change needs at most. Changing this constant changes how the log is applied.
+     * The overhead that is added to each change's encoded size when the size of a history is calculated. The value is
+     * an upper bound for the change's objects and index entries. It determines when changes are dropped, so changing
+     * the value changes how the log is applied.
      */
     static final int OVERHEAD_BYTES = 256;
 

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class SessionRecord implements Writable {
     /**
-     * The assumed maximum error of the cluster's clock. The margin is used when this replica sees a renewal late, for
-     * example after a restart, and must judge the renewal's age by its timestamp.
+     * The assumed maximum error of the cluster's clock. After a restart, for example, this replica may have to estimate
+     * a lease's age from the timestamp of the last renewal. This margin is subtracted from the estimated age, so that a
+     * clock error does not end the lease early.
      */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
@@ -73,9 +74,9 @@ final class SessionRecord implements Writable {
      * Returns whether the lease has expired and the leader should now propose to end the session in this slot. To limit
      * repeated proposals, the method returns true at most once per second.
      *
-     * <p>A replica normally measures a lease on its own clock, from the moment at which it sees the renewal. After a
-     * restart, that alone would extend a long lease by its full duration. For a renewal that the replica sees late, the
-     * lease therefore also ends when the renewal's timestamp is old enough by the cluster's clock.
+     * <p>A replica normally starts to time a lease when the replica sees the renewal. After a restart, the replica sees
+     * old renewals again, so each lease would start over. If a renewal is already old when seen, the replica therefore
+     * also checks the renewal's timestamp against the cluster's clock, and ends the lease if it has run out.
      *
      * <p>A renewal's timestamp also looks old if the clocks have just jumped ahead. Before relying on the timestamp,
      * the replica therefore always waits for {@link #CLOCK_MARGIN_MILLIS} on its own clock.
@@ -93,8 +94,8 @@ final class SessionRecord implements Writable {
     }
 
     /**
-     * Takes over how long the lease has been running from {@code before}. {@code before} represented the same record
-     * until the shard's state was rebuilt.
+     * Copies the lease timer from {@code before}, so that the lease does not start over. {@code before} is the object
+     * that represented this record before the shard's state was rebuilt.
      */
     void continueFrom(SessionRecord before) {
         seenVersion = before.seenVersion;

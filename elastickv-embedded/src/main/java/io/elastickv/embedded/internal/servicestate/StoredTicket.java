@@ -34,8 +34,8 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         /** Ended by someone other than the owner. The ticket remains until the owner has been notified. */
         REVOKED,
         /**
-         * The lock is no longer held, but the permits stay occupied. A prepared transaction is conditional on this
-         * ticket's fencing token and has not finished yet.
+         * The holder has given up or lost the lock, but the permits cannot go to a waiter yet. A prepared transaction
+         * still relies on this ticket's fencing token. The permits are freed when that transaction finishes.
          */
         DRAINING,
         /** Owns an ephemeral value. */
@@ -51,8 +51,8 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         }
 
         /**
-         * Returns false for the states of a ticket that has ended but must stay stored, possibly for longer than its
-         * session exists.
+         * Returns whether a ticket in this state is still part of its session. A {@code DRAINING} or {@code ORPHANED}
+         * ticket is not: the ticket has ended, and its entry may outlive the session.
          */
         boolean belongsToSession() {
             return this != DRAINING && this != ORPHANED;
@@ -68,9 +68,11 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
     }
 
     /**
-     * Returns the key under which this ticket is stored. The last byte tells whether the ticket still belongs to its
-     * session. One ticket can thus have two entries after a forced release: a {@code REVOKED} entry and a
-     * {@code DRAINING} entry.
+     * Returns the key under which this ticket is stored. The key's last byte encodes {@link State#belongsToSession}, so
+     * one ticket can have two entries at once.
+     *
+     * <p>A forced release can need two entries for one ticket. A {@code REVOKED} entry notifies the owner, and a
+     * {@code DRAINING} entry keeps the permits occupied for a prepared transaction.
      */
     byte[] key() {
         ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());

@@ -18,8 +18,8 @@ import java.util.Optional;
  */
 final class TicketQueue implements Writable {
     /**
-     * Fencing tokens are derived from the time in microseconds. New tokens are therefore larger than old tokens even
-     * after the lock's entry, which stores the last token, has been deleted.
+     * Converts a time in milliseconds to a fencing token. Tokens must keep growing even after a lock's entry, which
+     * remembers the last token, has been deleted. Deriving the tokens from the time ensures this.
      */
     private static final long TOKENS_PER_MILLI = 1_000;
 
@@ -133,8 +133,12 @@ final class TicketQueue implements Writable {
     }
 
     /**
-     * Returns the time from which this entry may be deleted. By then, the entry's lock requests must be obsolete, and a
-     * token derived from the time must exceed the entry's last fencing token.
+     * Returns the time from which this entry may be deleted. Two conditions must hold by then:
+     *
+     * <ul>
+     *   <li>All leases in the entry ended at least {@link #ABANDONED_MILLIS} ago.
+     *   <li>A new fencing token, which is derived from the time, would be larger than the entry's last token.
+     * </ul>
      */
     private long obsoleteAtMillis() {
         return places.stream()

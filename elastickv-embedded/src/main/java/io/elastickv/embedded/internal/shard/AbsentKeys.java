@@ -45,8 +45,8 @@ final class AbsentKeys {
     private final Map<Long, Followed> followed = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * The version of the last removal of any key in each hash bucket. When a key is asked for the first time, its
-     * bucket supplies the answer.
+     * For each hash bucket, the version at which any key in the bucket was last removed. For a key that is not tracked
+     * individually yet, this version serves as a safe estimate of the key's last removal.
      */
     private final long[] lastRemoval = new long[BUCKETS];
 

@@ -16,9 +16,10 @@ final class AppliedState {
     final TrackedStore store;
     final SessionTable sessions;
     /**
-     * The amount that is added to a write's log index to get the write's version. Keys that came from another shard may
-     * have versions above this shard's log index. The offset ensures that a new write to such a key still gets a higher
-     * version than the key had before.
+     * The offset in the formula: version of a write = log index + offset.
+     *
+     * <p>A key that moved here from another shard may have a version above this shard's log index. The offset is large
+     * enough that the next write still raises that key's version.
      */
     final long versionOffset;
 
@@ -37,8 +38,8 @@ final class AppliedState {
     private volatile @Nullable PartialCopy copy;
 
     /**
-     * Whether this state has started the store's journal of recent changes. If false, any journal in the store was left
-     * by an earlier state that used the same store.
+     * Whether this state has started a journal of recent changes in the store. The store may still hold the journal of
+     * an earlier state, which this state must not use.
      */
     private boolean journalStarted;
 

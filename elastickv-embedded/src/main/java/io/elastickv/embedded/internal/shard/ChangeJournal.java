@@ -125,7 +125,7 @@ final class ChangeJournal {
         return lastExpiryChange;
     }
 
-    /** Returns a version after which a key that is absent now has not been removed. */
+    /** Returns a version since which a key has been absent without interruption. The key must be absent now. */
     long absentSince(int slot, byte[] key) {
         return absentKeys.absentSince(slot, key);
     }

@@ -50,9 +50,15 @@ public final class ChunkCopy implements AutoCloseable {
     private final ChunkReader reader;
     private final ChangedKeys changes;
 
-    /** Supplies the state that the last parts carry, or is null while the source shard still serves the slots. */
+    /**
+     * Supplies the final data of the copy: the client sessions, the log time and an upper bound for the versions. Null
+     * while the source shard still serves the slots.
+     */
     private @Nullable Supplier<MergeChunk> handover;
-    /** The client sessions that have not been sent yet, or null until all entries have been read. */
+    /**
+     * The unsent client sessions, divided into parts. The sessions are sent last, so this field is null until all
+     * entries have been read.
+     */
     private @Nullable Queue<MergeChunk> lastParts;
 
     private int parts;
@@ -161,7 +167,10 @@ public final class ChunkCopy implements AutoCloseable {
             return bytes >= limits.partBytes();
         }
 
-        /** Must be called before any key is read, because the target shard removes the intervals first. */
+        /**
+         * Adds the deleted key ranges to this part. Must be called before any key is read for the part. The target
+         * shard applies the deletions first, so a key that was read before its deletion would reappear there.
+         */
         void addRemovedRanges() {
             RemovedRange range;
             while (!isFull() && (range = changes.pollRange()) != null) {

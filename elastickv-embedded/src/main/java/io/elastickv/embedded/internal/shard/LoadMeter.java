@@ -229,9 +229,9 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // When a slot starts to carry more than half of the load, report no per-slot rates until that slot's keys have
-        // been counted. The load balancer would move such a slot into its own shard, except if a single key causes the
-        // load. Without the counts per key, the balancer could not tell the difference and would act too early.
+        // A slot has just begun to carry more than half of the load, and its keys have not been counted yet. Report no
+        // per-slot rates for now, so that the load balancer waits. The balancer moves such a slot into its own shard
+        // only if the load comes from several keys. To decide that, the balancer needs the counts per key.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)
@@ -437,8 +437,8 @@ public final class LoadMeter {
     }
 
     /**
-     * Clears the byte count for the child of a split. The bytes of the current measurement interval are attributed to
-     * the parent shard.
+     * Sets the byte count, which is the last element of {@code sums}, to zero. Used for the new shard after a split,
+     * because the parent shard keeps all bytes of the current measurement interval.
      */
     private static long[] withoutBytes(long[] sums) {
         sums[sums.length - 1] = 0;

@@ -119,9 +119,10 @@ final class MapRangeQueries {
     }
 
     /**
-     * The heads of the k-way merge: the next key of each slot, sorted in the order of the page. If there are more heads
-     * than the page can use, the last head is dropped. The page must then end before the dropped key, because that key
-     * would otherwise be skipped.
+     * The candidates for the page's next key: one key from each slot, sorted in the order of the page.
+     *
+     * <p>If there are more candidates than the page can use, the last candidate is dropped. The page must then end
+     * before the dropped key, so that the key is not skipped.
      */
     private final class Heads {
         private final RangeQuery.MapPage query;

@@ -223,9 +223,9 @@ final class OwnershipExecutor {
      * Makes the versions of later writes jump to at least the time {@code millis}, expressed in microseconds since
      * 1970.
      *
-     * <p>The new versions are larger than every version that was assigned before {@code millis}, because a version
-     * never exceeds the current time in microseconds. That bound holds because versions otherwise grow by one per log
-     * entry, and a log grows by less than one entry per microsecond.
+     * <p>The new versions are larger than every version that was assigned before {@code millis}. The reason is that
+     * versions never overtake the clock, counted in microseconds. Apart from these jumps, the version grows by one per
+     * log entry, and a log gets fewer than one entry per microsecond.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

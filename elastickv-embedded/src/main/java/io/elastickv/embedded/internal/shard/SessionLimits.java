@@ -13,10 +13,9 @@ import io.elastickv.embedded.internal.command.Command;
  *     discarded
  * @param maxPayloadBytes the maximum total size of the keys' previous values that the results of all sessions contain.
  *     Above this size, the oldest results with values are discarded, but at least one is kept.
- * @param maxHeapBytes the maximum heap size of all sessions, not counting the previous values of keys that the results
- *     contain. Above this size, the results of the least recently used sessions are discarded. The value 0 disables
- *     this limit. With 0, {@code maxPayloadBytes} also counts only the bytes of the values, without their object
- *     overhead.
+ * @param maxHeapBytes the maximum heap size of all sessions, or 0 for no limit. Above this size, the results of the
+ *     least recently used sessions are discarded. Stored values in the results count toward {@code maxPayloadBytes}
+ *     instead. The values count with their object overhead, unless {@code maxHeapBytes} is 0.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {

@@ -244,9 +244,9 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // Both stores now refer to the same result objects. A store copies a result object before modifying it if the
-        // object's period is older than the store's period. Giving the new store the same period therefore makes both
-        // stores copy on write.
+        // Both stores now share the same result objects, so neither store may modify them in place. A store first
+        // copies any object that was created before its latest snapshot, which it detects with the counter "period".
+        // Give the new store the same counter, so that it copies the shared objects too.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

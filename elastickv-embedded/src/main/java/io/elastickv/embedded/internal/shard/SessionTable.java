@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>This shard can receive a command of a session that another shard opened. When a slot moves here, this shard gets a
- * copy of the old owner's sessions. However, a client that has not learned of the move may open a session at the old
- * owner after that copy was made. This shard adds such a session when the session's first command arrives (ADR 0014).
+ * <p>A command can belong to a session that this shard has never seen. When a slot moves here, this shard gets a copy
+ * of the old owner's sessions. A client may open a session at the old owner just after that copy, and then be
+ * redirected here. This shard adds the session when its first command arrives (ADR 0014).
  *
- * <p>A session can also be missing from this table because the session was closed, either by this shard or by a
- * previous owner of this shard's slots. A command of a closed session may already have been applied. This shard
- * therefore accepts a command of a missing session only if the session has certainly never been closed.
+ * <p>An unknown session may also be a closed session, whose results were discarded here or at a slot's previous owner.
+ * Adding that session again could apply a retried command twice. This shard therefore adds an unknown session only if
+ * the session was opened after the last use of every closed session.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -228,9 +228,9 @@ final class SessionTable {
      * of that session, and then closed the session and discarded the results. If the merged shard kept the session
      * open, a retry of such a command would be applied a second time.
      *
-     * <p>For a session that only one of the two shards knows, the merge therefore examines the other shard. If the
-     * other shard has closed any session early, the merge closes this session too. A session counts as closed early if
-     * its idle timeout would not have expired even now.
+     * <p>Suppose that shard A knows a session and shard B does not. If B has closed only sessions whose idle timeout
+     * has passed, the session stays open. If B has closed any session whose idle timeout has still not passed, B may
+     * have closed this session too. The merge then closes the session.
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */

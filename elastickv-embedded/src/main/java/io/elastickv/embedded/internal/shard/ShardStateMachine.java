@@ -63,10 +63,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private volatile AppliedState state;
 
     private final CaptureBound captureBound =
-            // The memory limit for a copy-on-write view of the state. An open view keeps the old versions of modified
-            // entries in memory, and fails if those versions exceed this limit. The memory limit of a view starts at a
-            // small part of the heap, because a backup opens a view of every shard at once. Each time a view exceeds
-            // the limit, the limit doubles for the next view, up to a quarter of the heap.
+            // Limits the memory of a copy-on-write view of the state. A view keeps the old versions of modified
+            // entries, and fails if they exceed the limit. The limit starts small, because a backup opens a view of
+            // every shard at once. After a view has exceeded the limit, the next view gets twice as much, up to a
+            // quarter of the heap.
             new CaptureBound(
                     Math.min(CAPTURE_BYTES, Runtime.getRuntime().maxMemory() / 16),
                     Runtime.getRuntime().maxMemory() / 4);
@@ -246,8 +246,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *
      * <ul>
      *   <li>This replica's data must not be deleted, because the data includes the log.
-     *   <li>A checkpoint of this shard that was taken after the child's split must not take effect. Recovery would
-     *       start from that checkpoint and skip the split.
+     *   <li>A checkpoint that this shard took after the split must not be used for recovery yet. Recovery from that
+     *       checkpoint would not replay the split, so the child shard would not be recreated.
      * </ul>
      */
     public Set<Integer> unsafeChildren() {
@@ -399,8 +399,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * for client sessions, and closes the sessions that have been idle for too long. Must be called on the apply
      * thread.
      *
-     * <p>The result is true if the shard's current limits differ from {@code limits}. The result is also true if a
-     * session has been idle for too long and is still open.
+     * <p>The result is true if the log has not set exactly these {@code limits} yet. The result is also true if an open
+     * session has been idle for too long.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -434,10 +434,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // The returned data includes a list of client sessions and a log time (the shard's replicated clock). The log
-        // time must not be earlier than the moment at which the list of sessions was taken. This method therefore uses
-        // the current log time. The time of the handover could be too early, because sessions may have been closed
-        // since the handover.
+        // Send the current log time, not the log time of the handover. The receiving shard needs a time that is at
+        // least as recent as the list of sessions. The list may be newer than the handover, because sessions may have
+        // been closed since.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
@@ -512,8 +511,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         while (true) {
             AppliedState before = state;
             QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
-            // The state may have been replaced during the query. An old state can share its store with the new state
-            // and see new data, but does not see the locks of the new state.
+            // Repeat a query in one slot if the state was replaced meanwhile. The old and the new state can share a
+            // store. The query may then have read the new state's data while checking only the old state's locks.
             if (before == state || !(query instanceof RangeQuery.InSlot)) {
                 return result;
             }

@@ -119,7 +119,10 @@ final class SpaceSaving {
         }
     }
 
-    /** Adjusts the fraction of keys that is counted to a stream of about {@code perSecond} keys per second. */
+    /**
+     * Adjusts the sampling to an expected rate of {@code perSecond} keys per second. The higher the rate, the smaller
+     * the fraction of keys that is counted.
+     */
     void expect(double perSecond) {
         int stride = 1;
         while (stride < MAX_STRIDE && perSecond / stride > SAMPLES_PER_SECOND) {

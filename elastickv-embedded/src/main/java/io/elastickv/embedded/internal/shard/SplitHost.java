@@ -48,8 +48,8 @@ public interface SplitHost {
     default void ownerChanged(ShardStateMachine shard) {}
 
     /**
-     * The Raft term in which the log of a split-off shard starts. Raft also needs a term for the index just before that
-     * log's first entry, and uses this term there too.
+     * The first Raft term of a shard that was created by a split. The log position just before the shard's first entry
+     * also counts as having this term.
      */
     long FIRST_TERM = 1;
 }

@@ -178,8 +178,8 @@ final class TrackedStore implements ShardStore {
                 }
             }
         }
-        // If a merge is copying these slots, invalidate the copy so that the merge starts over. The slots are now
-        // empty, so a new copy is cheaper than reporting the removal for every slot.
+        // If a merge is copying these slots to another shard, make the merge start over. The slots are now empty, so
+        // copying them again is cheaper than sending a deletion for every slot.
         ChangedKeys changes = tracked.get();
         if (changes != null) {
             untrack(changes);

@@ -142,8 +142,8 @@ final class TransactionExecutor {
     }
 
     /**
-     * Applies steps without asking for values in their results. If the results contained values and became too large,
-     * the steps would be rejected.
+     * Applies the writes among the steps. Gets are skipped, and writes do not return previous values. Returned values
+     * could exceed the size limit of a result, and the whole batch would then be rejected.
      */
     private void applyWrites(List<Command.Step> steps, long nowMillis) {
         List<Command.Step> writes = new ArrayList<>(steps.size());

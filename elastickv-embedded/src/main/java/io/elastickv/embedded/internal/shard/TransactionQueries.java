@@ -126,8 +126,8 @@ final class TransactionQueries {
             if (evenExpired == null) {
                 keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
             } else if (value == null) {
-                // The key has expired. An expiry has no version, so it is unknown since which version the key has been
-                // absent. Claim nothing about earlier versions.
+                // The key has expired. Expiring is not a write, so no version tells since when the key has been absent.
+                // Report version + 1, which promises nothing about the past.
                 keys.add(new KeyState(null, 0, version + 1));
             } else {
                 bytes += value.value().length;

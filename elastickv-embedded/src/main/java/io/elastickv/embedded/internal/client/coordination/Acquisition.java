@@ -105,8 +105,9 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // Even a request that does not want to wait can be queued, but only behind permits that a finishing
-                // transaction still occupies. Give such a request a short time.
+                // The shard may queue a request even if the caller does not want to wait. This happens only if the
+                // permits are about to become free, because a finishing transaction still occupies them. Wait briefly
+                // in that case.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

@@ -23,8 +23,8 @@ final class RequestWindow {
         /**
          * Sends the command. The request is in flight until the returned future completes.
          *
-         * @param progressNanos the time at which this request was submitted. If the shard has since answered requests
-         *     that were queued ahead of this request, the time of the latest such answer.
+         * @param progressNanos the time of this request's latest progress. Being submitted counts as progress, and so
+         *     does each answer to a request that was ahead in the queue.
          */
         CompletableFuture<?> send(long progressNanos);
     }

@@ -47,8 +47,8 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id identifies the channel (the group of calls) that holds the results, and declares that all calls with
-     *     these results have ended
+     * @param id the ID with which to remove the results. The ID names the channel (the group of calls that share a
+     *     stored entry), and marks all earlier calls of that channel as ended.
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}

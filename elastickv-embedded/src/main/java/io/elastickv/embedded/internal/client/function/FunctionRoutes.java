@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Chooses the node that runs a function call. The choice matters because several calls can be committed together only
  * if they run on the same node.
  *
- * <p>A function call normally runs on the node that leads the shard of the call's first key. Calls that use several
- * slots can compete for the same keys and still run on different nodes. While a function's calls are competing, all of
- * them therefore go to the leader of one fixed slot.
+ * <p>A function call normally runs on the leader of the shard that owns the call's first key. Calls on the keys (a, b)
+ * and (b, a) may thus run on different nodes and conflict. While a function has such contention, all of its calls that
+ * use several slots go to the leader of one fixed slot instead.
  *
  * <p>The choice of node affects only speed, not correctness. Thread-safe.
  */

@@ -133,8 +133,9 @@ final class RoutedCall {
                     + " or on the leader of the key's shard; register the function on every node"));
             return;
         }
-        // The function runs on this node, where the client session already ensures that the commit is applied only
-        // once. The call needs an ID only if an earlier attempt may still take effect.
+        // A call ID keeps a call from taking effect twice. A local run needs an ID only if the call was sent to another
+        // node before and may still take effect there. Retries of the local commit are already deduplicated by the
+        // client session.
         Futures.consume(node.runner.run(nextCopy(inDoubt), blocking), this::finish, this::fail);
     }
 

@@ -66,8 +66,11 @@ final class AgeSample {
     }
 
     /**
-     * Returns whether the entries added so far are representative of the whole map. The result is false if hash tags
-     * have put many related keys into one slot, even if that slot has not been sampled.
+     * Returns whether the entries added so far are representative of the whole map. The result is false if one sampled
+     * slot holds too many of the entries, or if the number of entries is far from {@code expected}.
+     *
+     * <p>Hash tags can put many keys into one slot. If that slot was not sampled, the sampled slots hold fewer entries
+     * than expected, so the result is false as well.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -78,9 +81,9 @@ final class AgeSample {
     /**
      * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
      *
-     * <p>The {@link WriteTimeline} divides time into intervals. Within one interval, the order of writes is known for
-     * each shard, but not across shards. Sometimes only a part of an interval, for example 30 %, is needed to reach
-     * {@code count}. The predicate then accepts the oldest 30 % of each shard's entries in that interval.
+     * <p>The predicate accepts entries by the time interval of their last write, starting with the oldest interval (see
+     * {@link WriteTimeline}). Suppose that only 30 % of the last interval's entries are needed. Within an interval,
+     * writes of different shards cannot be compared, so the predicate accepts the oldest 30 % from each shard.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

@@ -50,7 +50,8 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     private final boolean blocking;
 
     /**
-     * @param functions runs the functions of computations that had to wait in the queue of their key
+     * @param functions runs the application's function for an update such as {@code compute}, if the update had to
+     *     queue behind other updates of the same key
      * @param blocking whether this instance implements a call of the blocking view
      */
     AsyncMap(StoreMap<K, V> map, Store store, CallExecutor queues, Executor functions, boolean blocking) {

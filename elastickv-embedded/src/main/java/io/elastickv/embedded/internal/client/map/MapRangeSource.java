@@ -66,7 +66,10 @@ final class MapRangeSource implements RangeSource {
             this.keys = keys;
         }
 
-        /** Deletes the keys of {@code rest} in the given slots, and then all keys of the range in higher slots. */
+        /**
+         * Continues the deletion. In {@code slots}, only the part {@code rest} of the key range is left to delete. In
+         * all higher slots, the whole key range is deleted.
+         */
         CompletableFuture<Long> from(SlotRange slots, KeyInterval rest) {
             RangeQuery query = new RangeQuery.MapPage(
                     slots.first(), slots.last(), KeyRanges.bounds(rest), false, DELETE_KEYS, DELETE_BYTES, false);

@@ -109,8 +109,10 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Finds out the clock of a shard's leader by querying a key that has an expiry. This detour is needed because the
-     * queries of earlier cluster versions do not report the leader's clock. Blocks at most once per attempt.
+     * Measures how far the clock of a shard's leader differs from this node's clock. Blocks at most once per attempt.
+     *
+     * <p>Before cluster version 3, queries do not report the leader's clock. This method therefore reads a key that has
+     * an expiry, and subtracts the remaining time to live from the expiry time.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
         if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
@@ -200,8 +202,10 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Ends the attempt as if it had found a conflict. Called when several transactions share this attempt, and a
-     * transaction that may read only committed data reads a key that an earlier transaction has written.
+     * Ends the attempt as if it had found a conflict.
+     *
+     * <p>Several transactions can run one after another in one attempt, and some of them may read only committed data.
+     * This method is called when such a transaction would see an uncommitted write of an earlier transaction.
      */
     void abortSharing() {
         conflicted = true;
@@ -260,9 +264,10 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Takes a shared lock on a key interval. First, the attempt locks a special key that stands for the whole
-     * partition, so that attempts on the same partition take turns. Without that step, all these attempts would get the
-     * shared lock, but only one of them could commit its writes.
+     * Takes a shared lock on a key interval.
+     *
+     * <p>Many attempts could hold a shared lock at once, but only one of them could commit its writes. To make the
+     * attempts take turns, this method first locks a special key that stands for the whole partition.
      */
     private boolean lockRange(KeyInterval keys) {
         List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));

@@ -136,8 +136,8 @@ final class CallBatch {
     }
 
     /**
-     * @param current the executor that is running this method, or null if that executor does not belong to one of the
-     *     calls
+     * @param current the executor of the call on whose thread this method is running, or null if the method is running
+     *     on any other thread
      */
     private void runCalls(@Nullable Executor current) {
         while (!attempt.isConflicted()) {
@@ -187,8 +187,8 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>If the call arrived after the batch started, the batch's commit will validate all reads. The fetched values
-     *       may be older than such a call.
+     *   <li>Either the call arrived before the batch started, or the batch is certain to validate its reads in a
+     *       commit. For a call that arrived later, the fetched values may already have been outdated on arrival.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {
@@ -264,8 +264,9 @@ final class CallBatch {
     }
 
     private void retryWithout(Fence lost) {
-        // Fail only the first call that required the lost lock. A later call may have required the lock only because it
-        // saw the first call's writes.
+        // Fail only the first call that required the lost lock, and run the others again. A later call may have
+        // required the lock only because of the first call's writes. Without those writes, the later call may not need
+        // the lock.
         calls.stream()
                 .filter(call -> call.fences().contains(lost))
                 .findFirst()
@@ -331,7 +332,8 @@ final class CallBatch {
     private void fail(List<QueuedCall<?>> affected, Throwable failure) {
         boolean rejected = failure instanceof OverloadedException || failure instanceof InvalidRequestException;
         if (rejected && affected.size() > 1) {
-            // One call must not fail the others. For example, a full node rejects puts but must still accept deletes.
+            // The rejection may be due to just one call, so run each call separately. For example, a full node rejects
+            // puts but must still accept deletes.
             executor.runSingly(queue, affected.size());
         } else {
             affected.forEach(call -> call.fail(failure));

@@ -330,8 +330,9 @@ public final class CallExecutor {
     }
 
     /**
-     * Takes the next call for a batch from the queue. The method finds the first call that is not to be skipped, and
-     * removes and returns that call if it is acceptable. Otherwise the result is null.
+     * Takes the next call for a batch from the queue. The method looks at the first call that does not match
+     * {@code skipped}. If that call matches {@code acceptable}, the method removes and returns the call. In all other
+     * cases the method returns null.
      */
     synchronized @Nullable QueuedCall<?> takeNext(
             CallQueue queue, Predicate<QueuedCall<?>> skipped, Predicate<QueuedCall<?>> acceptable) {

@@ -40,8 +40,8 @@ final class CallQueue {
     private int batchesWithoutGathering;
 
     /**
-     * The value to which {@link #batchesWithoutGathering} is set after the next futile wait for more calls. The value
-     * grows with each futile wait in a row.
+     * The number of batches that will start without waiting for more calls, if the next such wait is futile. The number
+     * grows with each futile wait in a row, like an exponential backoff.
      */
     private int nextPause;
 

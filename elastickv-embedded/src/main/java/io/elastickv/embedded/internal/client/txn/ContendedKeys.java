@@ -23,9 +23,9 @@ final class ContendedKeys {
     private final Map<Integer, Conflict> conflicts = new LinkedHashMap<>();
 
     /**
-     * Records that an attempt has failed with a conflict on the keys. {@code series} identifies the transaction or
-     * queue to which the attempt belongs. A key counts as contended once attempts of two different series have failed
-     * on the key.
+     * Records that an attempt has failed with a conflict on the keys. {@code series} is the ID of the transaction or
+     * call queue that made the attempt. A key counts as contended only after conflicts with two different IDs, so the
+     * retries of a single transaction are not enough.
      */
     synchronized void conflicted(Collection<Bytes> keys, long series, long nowNanos) {
         removeOld(nowNanos);

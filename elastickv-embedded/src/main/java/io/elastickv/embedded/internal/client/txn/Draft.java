@@ -157,9 +157,10 @@ final class Draft {
     }
 
     /**
-     * Returns the steps without the puts that the next put of the same key overwrites. Leaving out the earlier put is
-     * safe even if the later put keeps the key's expiry, because the earlier put's expiry was copied into the later
-     * put.
+     * Returns the steps without redundant puts. A put is redundant if the next step for the same key is another put.
+     *
+     * <p>A later put may ask to keep the expiry that an omitted put has set. That expiry is not lost, because it was
+     * already copied into the later put.
      */
     private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
         if (steps.size() == latestWrites.size()) {

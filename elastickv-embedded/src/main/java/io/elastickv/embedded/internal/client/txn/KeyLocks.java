@@ -54,7 +54,8 @@ final class KeyLocks implements AutoCloseable {
     private final Map<Bytes, Purpose> requested = new HashMap<>();
     private volatile boolean contended;
 
-    // The remaining fields are guarded by this object's monitor, because a closing node releases the locks too.
+    // The remaining fields are guarded by this object's monitor. When the node closes, another thread may release the
+    // locks while the attempt is still using them.
 
     /** The slot ranges of the shards in which the attempt may hold locks, by first slot. */
     private final NavigableMap<Integer, SlotRange> shards = new TreeMap<>();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LimitedExecutor {
 
-    /** Submits the tasks of one call. At most one task of a client may be waiting at a time. */
+    /** The executor for one transaction call. The call may have at most one waiting task at a time. */
     final class Client implements Executor {
 
         /** Guarded by the enclosing instance. */
@@ -32,8 +32,8 @@ final class LimitedExecutor {
         }
 
         /**
-         * Removes the waiting task, which is no longer needed, to release its memory. The task could otherwise stay in
-         * the queue forever, because the running tasks might never end.
+         * Removes this call's waiting task from the queue, once the task is no longer needed. If the running tasks
+         * never ended, the waiting task would otherwise occupy memory forever.
          */
         void discardWaitingTask() {
             synchronized (LimitedExecutor.this) {

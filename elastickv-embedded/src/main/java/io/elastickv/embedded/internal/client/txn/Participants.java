@@ -80,7 +80,8 @@ final class Participants {
     }
 
     /**
-     * Sends one command for each group, all at once, and divides a group for as long as a shard rejects it.
+     * Sends one command for each group, in parallel. If a shard rejects a group because it does not own all the group's
+     * slots, the group is divided and the parts are sent again.
      *
      * @return the results of the commands that were not rejected
      */

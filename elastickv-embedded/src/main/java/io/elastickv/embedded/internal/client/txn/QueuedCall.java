@@ -76,7 +76,10 @@ final class QueuedCall<T extends @Nullable Object> {
     private boolean committing;
     private boolean expired;
 
-    /** The outcome of the run that has taken effect, or null if there is none yet. */
+    /**
+     * The result or exception of the application's code in the run that was committed. Null until a run has been
+     * committed.
+     */
     private volatile @Nullable CompletableFuture<T> confirmed;
 
     /** @param outcome the result or the exception of the body */
@@ -104,8 +107,8 @@ final class QueuedCall<T extends @Nullable Object> {
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.
      *
-     * <p>A call without declared keys must read only committed data, in every run. The call can therefore be batched
-     * only with calls that write other keys.
+     * <p>A call that declared no keys must never see the uncommitted writes of other calls. Such a call can share a
+     * batch only with calls that do not write its keys.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();
@@ -174,8 +177,10 @@ final class QueuedCall<T extends @Nullable Object> {
     }
 
     /**
-     * Records that the commit was not applied and that the call will run again. If the call has already ended, the call
-     * stays marked as committing, because the outcome of its commit may be unknown.
+     * Records that the commit was not applied, so the call no longer counts as committing and can run again.
+     *
+     * <p>If the call has already ended, for example by a timeout, this method changes nothing. The outcome of that
+     * call's commit may be unknown.
      */
     synchronized void commitRefused() {
         committing &= answer.isDone();

@@ -49,8 +49,9 @@ final class RangeReads implements RecordedRead {
     private KeyIntervals fetched = new KeyIntervals();
 
     /**
-     * The part of the latest page that the caller is waiting for. Unused data may be discarded when it changes, but
-     * this part is always kept, so that every read makes progress.
+     * The keys of the latest page that the caller has asked for but not used yet. After a concurrent change, fetched
+     * data that is still unused is normally discarded. These keys are kept, because the read could otherwise fetch and
+     * discard them forever.
      */
     private @Nullable KeyInterval awaited;
 

@@ -41,11 +41,11 @@ import org.jspecify.annotations.Nullable;
  * The keys and ranges that a transaction attempt has read. Together, the reads form a consistent <em>snapshot</em>:
  * there is one point in time at which all the keys had the values that were read (ADR 0044).
  *
- * <p>If a newly read key has not changed since before the time of the snapshot, one request is enough to add the key.
+ * <p>Reading a further key takes only one request if the key's last change is older than the snapshot. The key's
+ * current value is then also its value in the snapshot.
  *
- * <p>If a newly read key may have changed since the time of the snapshot, that time moves forward to the time of the
- * new read. A second set of queries then asks the other shards to confirm that the earlier reads were still valid after
- * the new time.
+ * <p>If a newly read key may have changed after the snapshot, the snapshot moves forward to the time of that read. The
+ * earlier reads must then be valid at the new time too. A second set of queries asks the other shards to confirm this.
  *
  * <p>Only one operation at a time may use an instance. After an operation has reported a conflict, the instance must
  * not be used any more.
@@ -133,7 +133,10 @@ final class ReadSet {
         return rangesBySlot.isEmpty() ? null : rangesBySlot.get(KeySlot.of(key));
     }
 
-    /** Returns the ranges of the slot of an interval, which must lie within one partition. */
+    /**
+     * Returns the object that tracks the range reads in the interval's slot, and creates the object if necessary. The
+     * interval must lie within one partition.
+     */
     RangeReads rangesOf(KeyInterval interval) {
         return rangesBySlot.computeIfAbsent(KeySlot.of(interval.from()), slot -> new RangeReads(slot, interval));
     }
@@ -291,8 +294,8 @@ final class ReadSet {
     }
 
     /**
-     * Returns the object that tracks the reads in the shard of a slot, and creates the object if necessary. A new
-     * object covers those slots of the shard that no other such object covers yet.
+     * Returns the {@link ShardReads} that covers a slot. If there is none, creates one for the slot's shard. The new
+     * instance leaves out any slots that an existing instance already covers.
      */
     private ShardReads shardOf(Store store, int slot) {
         Map.Entry<Integer, ShardReads> below = shardsByFirstSlot.floorEntry(slot);
@@ -407,8 +410,8 @@ final class ReadSet {
         /** Processes the answers to one set of parallel queries. Returns false if the answers show a conflict. */
         private boolean accept(List<ShardReads.Request> requests, List<TransactionAnswer> answers) {
             shardsByFirstSlot.values().forEach(ShardReads::beginRound);
-            // The shards that have returned data which may be newer than the snapshot. That data is known to be valid
-            // only at the time of the shard's answer.
+            // The shards whose answers may contain data that is newer than the snapshot. If there are any, the snapshot
+            // must move forward to the time of those answers.
             Set<ShardReads> newer = new LinkedHashSet<>();
             for (int i = 0; i < requests.size(); i++) {
                 ShardReads.Request request = requests.get(i);
@@ -437,7 +440,10 @@ final class ReadSet {
             return true;
         }
 
-        /** Returns {@code UNCHANGED} if everything that was added had the same state at the time of the snapshot. */
+        /**
+         * Adds the newly read data from an answer. Returns {@code UNCHANGED} if all of that data was already the same
+         * at the time of the snapshot.
+         */
         private Verdict addNewReads(ShardReads.Request request, Found found) {
             ShardReads shard = request.shard();
             boolean old = true;

@@ -30,7 +30,8 @@ import java.util.function.Supplier;
  *       slot. That leader then discards the prepared writes in its own shard.
  * </ul>
  *
- * <p>Resolving a transaction whose coordinator is still alive is safe. The transaction loses only one attempt.
+ * <p>It is safe to resolve a transaction whose coordinator is still alive. At worst, the current attempt is aborted and
+ * the transaction has to be retried.
  */
 public final class Resolver {
     /** The interval at which {@link #pass} should be called. */

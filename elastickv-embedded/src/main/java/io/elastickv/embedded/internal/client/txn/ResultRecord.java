@@ -86,8 +86,9 @@ final class ResultRecord {
             return known;
         }
         CallResult result = run(transaction, body);
-        // A call without writes normally needs no stored result. A retry always stores its result, because the original
-        // call may still run later and write.
+        // A call without writes can safely run again, so its result is normally not stored. A retry is the exception.
+        // The original call may merely be delayed, and could still run and write. The retry's stored result prevents
+        // that.
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }

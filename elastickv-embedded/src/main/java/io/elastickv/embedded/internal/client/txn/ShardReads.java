@@ -139,10 +139,10 @@ final class ShardReads {
     }
 
     /**
-     * Moves the time of the snapshot forward, to a moment during the set of parallel queries that has just ended.
+     * Moves the snapshot forward in time. The new time lies within the latest round of parallel queries to the shards.
      *
-     * @param answeredBefore whether this shard answered the latest queries before or exactly at the new time of the
-     *     snapshot
+     * @param answeredBefore whether this shard's answer in the latest round is known to be no later than the snapshot's
+     *     new time
      * @param answeredAt whether the new time is the time of the shard's answer
      */
     void moveSnapshot(boolean answeredBefore, boolean answeredAt) {
@@ -153,16 +153,19 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming whether the time of the snapshot has moved forward. If so, the query must check all reads that
-     *     may have changed. If not, the query checks those reads only when the check is cheap. That precaution helps if
-     *     this query itself moves the snapshot.
+     * @param confirming whether the snapshot has moved forward in time, so that the query must check all reads that may
+     *     have changed. If false, the query still includes these checks when they are cheap, in case its own answer
+     *     moves the snapshot.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;
         return request(keys, maxValueBytes, page, doubtAll, doubtAll || confirming || doubtful.size() <= FEW_READS);
     }
 
-    /** Returns the next query for the second cluster version, which either reads keys or checks all earlier reads. */
+    /**
+     * Returns the next query while cluster version 2 is active. If {@code keys} is empty, the query checks all earlier
+     * reads. Otherwise the query only reads the keys.
+     */
     Request requestWithoutJournal(List<byte[]> keys, int maxValueBytes) {
         return request(keys, maxValueBytes, null, true, keys.isEmpty());
     }
@@ -194,8 +197,8 @@ final class ShardReads {
     /**
      * Updates the validity of the earlier reads from an answer.
      *
-     * @return {@code CHANGED} if there is a conflict. {@code EQUAL} if a read is valid now, but its data may have been
-     *     different before the answer.
+     * @return {@code CHANGED} if there is a conflict, and {@code UNCHANGED} if the checked data has not changed.
+     *     {@code EQUAL} if some data matches the earlier read now, but may have changed and changed back.
      */
     Verdict update(Request request, Found answer) {
         List<Integer> changes = answer.changes();

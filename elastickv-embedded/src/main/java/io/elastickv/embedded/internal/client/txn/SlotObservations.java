@@ -32,8 +32,8 @@ final class SlotObservations {
     /**
      * Converts an answer of cluster version 2, and drops the values that the caller does not want to keep in memory.
      *
-     * <p>A version 2 answer does not reveal when a key expired or when its expiry was changed. The result therefore
-     * never claims that a key has been unchanged since an earlier version.
+     * <p>An answer of version 2 does not say when a key expired or got a new expiry. It is thus unknown for how long a
+     * key has been unchanged, so {@code unchangedSince} is set to {@link Long#MAX_VALUE}.
      */
     private static Found asValues(Observed answer, int maxValueBytes) {
         List<KeyState> values = new ArrayList<>();

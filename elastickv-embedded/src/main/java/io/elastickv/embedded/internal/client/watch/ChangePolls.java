@@ -57,8 +57,8 @@ public final class ChangePolls {
      *   <li>The node shuts down.
      * </ul>
      *
-     * @param lag tracks how far the subscriber is behind. While the subscriber waits, this object is told when the
-     *     shard has no changes and when the shard does not answer.
+     * @param lag tracks how far the subscriber is behind. A poll that finds no changes marks the subscriber as caught
+     *     up, and a poll that fails marks the subscriber as behind.
      */
     record Receiver(BooleanSupplier wanted, Consumer<Changes> answer, Consumer<Throwable> end, WatchLag.Range lag) {}
 

@@ -38,8 +38,8 @@ final class ChangeStream<K, V> {
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * The number of poll divisions after which a watch restarts with one long poll per shard, without waiting for
-     * {@link #REGROUP_NANOS}.
+     * The number of times that a watch's long polls may be divided before the watch replaces them with one poll per
+     * shard. Reaching this number triggers the replacement early, before {@link #REGROUP_NANOS} has passed.
      *
      * <p>A long poll waits for changes in a range of slots. When some of those slots move to another shard, the poll is
      * divided in two. A shard merge moves slots in many steps, and therefore causes many divisions.
@@ -169,9 +169,9 @@ final class ChangeStream<K, V> {
                     if (!pace.isCatchingUp()) {
                         lag.of(first).caughtUp();
                     }
-                    // If the subscriber consumed these changes in less time than the poll took to fetch them, polling
-                    // is the bottleneck, so request a large response next. For a slower subscriber, a large response
-                    // would only occupy memory.
+                    // Request a large response next if the subscriber processed these changes faster than the poll
+                    // fetched them. Polling is then the bottleneck. For a slower subscriber, a large response would
+                    // only occupy memory.
                     poll(
                             first,
                             reached,
@@ -246,13 +246,13 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // "later" is the current position in the stream of changes. For slots whose entries the subscriber has
-                // not received yet, move the cursor forward to that position. The subscriber misses nothing, because
-                // the entries are read afterwards and include the skipped changes.
+                // In the slots whose entries are still to be sent, skip all changes up to the current position,
+                // "later". The subscriber misses nothing: those entries are read afterwards, so they already reflect
+                // the skipped changes.
                 //
-                // Do not move the cursor for the slots directly after the slot that is being read. A node of the
-                // previous release may have listed the keys of those slots in advance, before the position "later". Its
-                // list would lack the keys created since.
+                // Do not skip changes in the next few slots. A node of the previous release lists the keys of several
+                // slots in advance, and may have listed these slots already. A key that was created since then is not
+                // on that list, so the subscriber needs the key's change.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(

@@ -122,10 +122,11 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot after {@code slot} for which a scan is certain to build a fresh list of keys.
+     * Returns the first slot after {@code slot} whose keys the scan has certainly not listed in advance.
      *
-     * <p>During a rolling upgrade, a node of the previous release may answer the scan. Such a node lists the keys of
-     * {@link #SLOTS_LISTED_TOGETHER} slots at once, and reuses that list for later pages.
+     * <p>Keys are listed in advance only by nodes of the previous release, which may answer a scan during a rolling
+     * upgrade. Such a node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the following
+     * pages from that list.
      */
     static int nextRelistableSlot(int slot) {
         return (slot / SLOTS_LISTED_TOGETHER + 1) * SLOTS_LISTED_TOGETHER;

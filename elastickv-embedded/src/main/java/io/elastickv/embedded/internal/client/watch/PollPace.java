@@ -11,11 +11,11 @@ import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 final class PollPace {
 
     /**
-     * The threshold at which a watch counts as busy and starts to pause between polls. The threshold applies to the
-     * number of changes received within {@link #WINDOW_NANOS}.
+     * A watch counts as busy when it receives this many changes within {@link #WINDOW_NANOS}. A busy watch pauses
+     * before its next poll.
      *
-     * <p>The first change of each response is not counted. An application that writes one key and waits for the event
-     * gets one change per response, and is thus never delayed.
+     * <p>The first change of each response does not count toward this threshold. Consider an application that writes
+     * one key, waits for the event, and repeats. Each response then has only one change, so the watch never pauses.
      */
     private static final int BUSY_SURPLUS = 7;
 
@@ -27,8 +27,9 @@ final class PollPace {
     private static final long MAX_PAUSE_NANOS = 25_000_000L;
 
     /**
-     * If a response has at least this size, the watch polls again without a pause. The value is half the size at which
-     * a shard truncates a response. Sizes are calculated in the same way as for the shard's history of changes.
+     * A response of at least this size suggests that the shard has further changes, so the watch polls again without a
+     * pause. The value is half of the size at which a shard truncates a response. Each change counts with its encoded
+     * size plus a fixed overhead, as in the shard's history.
      */
     private static final long CATCH_UP_BYTES = 128 << 10;
 

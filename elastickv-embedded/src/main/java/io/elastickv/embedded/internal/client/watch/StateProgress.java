@@ -15,9 +15,9 @@ import java.util.Set;
  * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
  * happen meanwhile must be sent too, but a shard retains changes only for a limited time.
  *
- * <p>As soon as the entries of a step have been sent, the subscriber starts to receive the changes in that step's
- * slots. A shard therefore has to retain a change only for the duration of two steps, and not until all entries have
- * been sent.
+ * <p>The subscriber does not wait until the end of the reset for the changes. As soon as the entries of one range of
+ * slots have been sent, the subscriber starts to receive that range's changes. A shard thus has to retain a change only
+ * for about as long as sending two ranges takes.
  */
 final class StateProgress {
     /**
@@ -39,8 +39,8 @@ final class StateProgress {
     private static final long STEP_BYTES = 256 << 10;
 
     /**
-     * The fixed overhead that is added to the length of each entry's value when the bytes of a step are counted (see
-     * {@link #STEP_BYTES}). A shard uses the same overhead per change to calculate the size of its history of changes.
+     * The overhead per entry. An entry counts toward {@link #STEP_BYTES} with the length of its value plus this
+     * overhead. A shard adds the same overhead to each change when it measures its history of changes.
      */
     static final int ENTRY_OVERHEAD_BYTES = 256;
 
