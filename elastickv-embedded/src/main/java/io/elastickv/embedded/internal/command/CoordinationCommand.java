@@ -143,11 +143,11 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     }
 
     /**
-     * Carries out postponed work in a slot. The result is {@link CommandResult.Done}. There are two kinds of postponed
-     * work:
+     * Carries out postponed work in a slot. The result is {@link CommandResult.Done}. The work consists of:
      *
      * <ul>
      *   <li>Deleting an ephemeral entry whose key a transaction had locked.
+     *   <li>Freeing the permits of a former lock holder, once no prepared transaction relies on that holder.
      *   <li>Granting a lock to waiters that were queued behind a request of cluster version 2, which has now expired.
      * </ul>
      */
