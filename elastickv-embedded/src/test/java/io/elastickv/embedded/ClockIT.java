@@ -37,7 +37,8 @@ final class ClockIT {
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMinutes(10)));
                 assertThat(cluster.store(slower).get(KEY)).isPresent();
                 cluster.store(slow).put(KEY, KEY, PutOptions.defaults().expireAfter(Duration.ofMillis(150)));
-                // Read through a node on whose own clock the key does not expire for more than an hour.
+                // Read through the node with the slowest clock. By that clock, the key would live for more than another
+                // hour.
                 Awaitility.await()
                         .pollInterval(Duration.ofMillis(5))
                         .until(() -> cluster.store(slower).get(KEY).isEmpty());

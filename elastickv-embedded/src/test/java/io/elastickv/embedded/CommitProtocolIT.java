@@ -140,8 +140,8 @@ final class CommitProtocolIT extends ServicesFixture {
         CompletableFuture<Boolean> commit;
         TransactionId obstacle;
         try (ElastickvNode leaving = cluster.startClient("leaving")) {
-            // The node must know the shards before the transaction starts. Otherwise, the node would first send the
-            // whole transaction to the transaction's primary slot.
+            // This read makes the node learn which shards own the two keys. Without that knowledge, the node would
+            // first send the whole transaction to the slot of the key "primary".
             assertThat(leaving.store().snapshot(List.of(primary, prepared))).isEmpty();
             obstacle = prepare(primary, primary);
             commit = transact(leaving, List.of(primary, prepared), new AtomicInteger());

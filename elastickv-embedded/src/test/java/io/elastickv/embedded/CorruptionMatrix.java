@@ -185,8 +185,8 @@ final class CorruptionMatrix implements AutoCloseable {
     }
 
     /**
-     * Returns how often the least-used file region has received this kind of corruption. The result is meaningful only
-     * after every region has been corrupted at least once.
+     * Counts this kind of corruption for each file region, and returns the lowest count. Regions that were never
+     * corrupted are not counted, so the result is meaningful only once every region has been corrupted.
      */
     int rounds(Damage.Kind kind) {
         return inflicted.entrySet().stream()

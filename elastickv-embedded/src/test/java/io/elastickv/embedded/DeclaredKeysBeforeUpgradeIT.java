@@ -72,8 +72,8 @@ class DeclaredKeysBeforeUpgradeIT {
             if (runs.incrementAndGet() == 1) {
                 store.put(keys.get(0), Bytes.copyOf(new byte[LENGTH + 1]));
             }
-            // In the first attempt, the value was overwritten after the transaction read its length. This read must
-            // abort the attempt, because the value no longer matches that length.
+            // The first attempt has read the value's length, and the put above has then changed that length. The
+            // following get must notice the change and abort the attempt.
             lengths.add(transaction.get(keys.get(0)).orElseThrow().length());
             lengths.add(length);
             keys.forEach(transaction::delete);

@@ -130,8 +130,8 @@ class DiskSpaceIT {
             store.clear();
             keys.forEach(key -> store.put(key, SMALL));
             awaitSmall(cluster, 0);
-            // A small directory does not prove that the node has reclaimed space: routine checkpoints that share files
-            // can also make it small. So wait until the checkpoints share no files.
+            // Wait until the checkpoints share no files, which shows that the node has reclaimed space. The small
+            // directory alone does not show that, because routine checkpoints also save space by sharing files.
             File directory = cluster.directoryOf(0).resolve("checkpoints/0").toFile();
             Awaitility.await()
                     .atMost(PATIENCE)

@@ -235,8 +235,8 @@ class LostMajorityIT {
             witness.assertIsToldBy(cluster.node(0));
             assertThat(found(cluster, 0, "after")).isEqualTo(20);
 
-            // Restart both nodes concurrently, because the two nodes together are a majority of the old Raft
-            // configuration.
+            // Restart nodes 1 and 2 at the same time. Together they are a majority of the old cluster, but they must
+            // still refuse to serve.
             List.of(1, 2).parallelStream().forEach(cluster::restart);
             for (int i : List.of(1, 2)) {
                 ElastickvNode old = cluster.node(i);

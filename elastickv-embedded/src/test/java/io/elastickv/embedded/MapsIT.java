@@ -112,9 +112,8 @@ final class MapsIT extends ServicesFixture {
             DistributedMap<String, Long> map = numbers(through, "flooded").withMaxSize(1_000);
             long batch = batches.incrementAndGet();
             map.putAll(LongStream.range(0, 250).boxed().collect(Collectors.toMap(i -> batch + "/" + i, i -> i)));
-            // The bound has three terms. The first is the map's size limit. The second is the allowed excess and the
-            // in-flight writes of each of the four nodes. The third is a margin, because size() does not read a
-            // consistent snapshot.
+            // The bound is sizeLimit + 4 nodes * (allowedExcess + inFlightWrites) + margin. The margin is needed
+            // because size() does not read a consistent snapshot.
             assertThat(map.size()).isLessThan(1_000 + 4 * (1_000 + 250) + 2_000);
         });
         await().atMost(PATIENCE).until(() -> numbers(node, "flooded").size() <= 1_000);
@@ -163,8 +162,9 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // A write that happens while the map is being counted gets the same age as the next write. Force one
-                // more eviction between the two writes, so that their ages differ.
+                // The test expects k9 to be evicted before k10. However, if k9 was written while the map was being
+                // counted, k9 gets the same age as the next write. Force one more eviction between k9 and k10, so that
+                // their ages differ.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

@@ -530,8 +530,9 @@ final class MembershipIT {
     }
 
     /**
-     * Two of the shard's original members have lost their directories and were replaced. The data directory of the node
-     * under test records the two losses, but does not record the replacement replicas.
+     * Tests a node with outdated knowledge of a shard's replicas. Two of the shard's original replicas were lost and
+     * have been replaced. The node under test knows that the two replicas were lost, but does not know their
+     * replacements.
      */
     @Test
     void whoKnowsOnlyLostReplicasNamesTheNodesThatMayHaveOthers() {

@@ -203,10 +203,11 @@ final class ProcessMember {
     }
 
     /**
-     * Waits like {@link #awaitServing}, and returns how many nanoseconds the member needed to serve again. The
-     * measurement starts at {@code healedNanos} or when the node started, whichever was later. Starting the process can
-     * be slow on a busy machine, and is not counted. The result is negative if the member was already serving before
-     * that moment.
+     * Waits like {@link #awaitServing}, and returns how many nanoseconds after {@code healedNanos} the member served
+     * again. The result is negative if the member served earlier.
+     *
+     * <p>If the node started after {@code healedNanos}, the time is measured from the node's start instead. This
+     * excludes the start of the process, which can be slow on a busy machine.
      */
     long awaitRejoined(long healedNanos) {
         long servingNanos = startedNanos + awaitServing();

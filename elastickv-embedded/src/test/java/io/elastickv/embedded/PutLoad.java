@@ -120,8 +120,8 @@ final class PutLoad implements AutoCloseable {
         }
         due.clear(0, verified);
         check(store, due, PutLoad::key);
-        // Puts can be acknowledged out of order. The outcome is final only for the puts that are numbered below all
-        // puts that may still be in flight.
+        // Puts can be acknowledged out of order, so the last few puts may still be in flight. Do not mark those puts as
+        // verified; the next call checks them again.
         verified = Math.max(verified, due.length() - outstanding);
     }
 

@@ -135,9 +135,8 @@ class RollingRestartIT {
             for (int i : List.of(1, 2)) {
                 String node = LocalCluster.nameOf(i);
                 Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
-                // The node may be reported as not ready for only one reason: a leader has answered that too few
-                // replicas are complete. That answer is possible on a busy machine, where a leader may not hear from
-                // the node during one probe.
+                // On a busy machine, a leader may not hear from this node during one probe. The leader then answers
+                // that too few replicas are complete. The test accepts no other reason for the node not being ready.
                 assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
                 if (!first.isReady()) {
                     awaitReadiness(

@@ -43,7 +43,8 @@ final class ScalingIT {
         public void nodeReleased(String node) {
             ElastickvNode released = nodes.get(node);
             if (released != null) {
-                // Soon after the node is removed from this map, the test ends and deletes the nodes' directories.
+                // Close the node before removing it from the map. After the removal, the test may end and delete the
+                // node's directory.
                 released.close();
                 nodes.remove(node);
             }
@@ -56,8 +57,8 @@ final class ScalingIT {
                 .name(name)
                 .address("127.0.0.1", number == 1 ? firstPort : FreePorts.choose())
                 .storage(StorageEngine.HEAP)
-                // The cluster asks for three nodes only above 120 writes per second. On a slow disk, a single writer
-                // may not reach that rate.
+                // Do not wait for the disk. The test needs more than 120 writes per second to make the cluster ask for
+                // three nodes. On a slow disk, a single writer may not reach that rate.
                 .durability(Durability.MEMORY)
                 .replicationFactor(1)
                 .requestTimeout(PATIENCE)

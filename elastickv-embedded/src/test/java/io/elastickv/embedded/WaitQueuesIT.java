@@ -35,8 +35,8 @@ final class WaitQueuesIT extends ServicesFixture {
     /**
      * A transaction that has prepared a write of 100 to a key, and that commits when {@code close} is called.
      *
-     * <p>A transaction that blocks other requests can be aborted even if it sends heartbeats. To stay alive, this
-     * transaction shows progress by repeatedly preparing an empty write in the next slot.
+     * <p>Heartbeats alone would not keep this transaction alive, because a transaction that blocks other requests must
+     * also make progress. To simulate progress, the transaction repeatedly prepares an empty write in the next slot.
      */
     private final class Prepared implements AutoCloseable {
         private final ScheduledExecutorService progress = Executors.newSingleThreadScheduledExecutor();
@@ -51,8 +51,8 @@ final class WaitQueuesIT extends ServicesFixture {
                     SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
             assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
                     .isEqualTo(new CommandResult.BatchDone(true, List.of()));
-            // Prepare often. Even after the log has stalled, the next prepare must arrive before the resolver looks for
-            // abandoned transactions again.
+            // A periodic check aborts transactions that have made no progress. Prepare often, so that a prepare arrives
+            // before the next check even after the log has stalled.
             var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 50, TimeUnit.MILLISECONDS);
         }
 

@@ -143,8 +143,8 @@ final class WatchIT extends ServicesFixture {
                 assertThat(live.next().value()).isEqualTo(i);
             }
             merged.join();
-            // After this much time, the subscriber's next poll must renew the watch's registration. The renewal also
-            // joins the watch histories of the merged shards.
+            // Let enough time pass that the subscriber's next poll renews the watch. Renewing the watch also combines
+            // the change histories of the two merged shards.
             letTimePass(Duration.ofSeconds(31));
             letTimePass(Duration.ofSeconds(31));
             while (!written.isEmpty()) {

@@ -41,8 +41,8 @@ final class WatchUpgradeIT {
 
             cluster.stop(0);
             version.set(ClusterVersion.THIRD);
-            // After this much time, the subscriber's next poll renews the watch's registration. The renewal switches
-            // the watch history to the newer storage format, which uses blocks.
+            // Let enough time pass that the subscriber's next poll renews the watch. Renewing the watch also switches
+            // its change history to the newer, block-based storage format.
             cluster.advanceClocks(Duration.ofSeconds(90));
             cluster.restart(0).awaitReady(PATIENCE);
             DistributedMap<String, Long> after = numbers(cluster.node(0), "m");

@@ -155,8 +155,9 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Erases the result of each delete (whether the key existed), if the history stays non-linearizable without that
-     * result. This helps to shrink a counterexample, because a delete with a result prevents writes from being removed.
+     * Erases the results of all deletes, provided that the history stays non-linearizable. A delete's result says
+     * whether the key existed, and any write could have caused that result. As long as such a result remains, no write
+     * can be removed from the counterexample.
      */
     private List<Operation> withoutAnswersOfDeletes(List<Operation> operations, long deadlineNanos) {
         List<Operation> quiet = new ArrayList<>();

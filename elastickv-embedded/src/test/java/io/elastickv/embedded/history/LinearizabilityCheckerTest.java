@@ -186,8 +186,8 @@ final class LinearizabilityCheckerTest {
     }
 
     /**
-     * Tests the shrinking of a counterexample. When a range of operations is removed, one operation in the range may
-     * have to stay. A write in the same range that this operation needs must then stay too.
+     * Tests that shrinking a counterexample keeps indirect dependencies. Here, the read of "b" needs the
+     * compare-and-set from "a" to "b". That compare-and-set in turn needs the write of "a".
      */
     @Test
     void keepsWhatTheCounterexampleRefersTo() {

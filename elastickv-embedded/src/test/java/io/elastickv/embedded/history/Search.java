@@ -21,18 +21,19 @@ import org.jspecify.annotations.Nullable;
  * be in. A configuration consists of the register's value and the set of in-flight operations that have already taken
  * effect.
  *
- * <p>Operations take effect as late as possible (Lowe's just-in-time linearization, "Testing for linearizability",
- * 2017, section 4). When an operation returns, that operation must have taken effect. For each configuration in which
- * it has not, the search tries every sequence of in-flight operations that ends with the returning operation.
+ * <p>The search applies each operation as late as possible (Lowe's just-in-time linearization, "Testing for
+ * linearizability", 2017, section 4). The latest possible moment is when the operation returns. Other in-flight
+ * operations may have taken effect before it. The search therefore tries every sequence of in-flight operations that
+ * ends with the returning operation.
  *
  * <p>Configurations are memoized, and are pruned using two facts about registers:
  *
  * <ul>
  *   <li>An operation that changes nothing, and whose result matches the current value, can take effect immediately.
- *   <li>An operation with an unknown outcome need not take effect at all. The search therefore applies such an
- *       operation only when an in-flight operation depends on it. If two configurations are equal except that the first
- *       has applied only a subset of the second's unknown operations, the second is redundant. The first can still
- *       apply the missing operations later.
+ *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search therefore applies
+ *       such an operation only when an in-flight operation depends on it. Leaving it unapplied keeps more options open.
+ *       So a configuration is dropped if it differs from a known configuration only by having applied additional
+ *       unknown operations.
  * </ul>
  */
 final class Search {
@@ -154,8 +155,8 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // Visit first the configurations that have applied the fewest operations with an unknown outcome. Such a
-        // configuration can still apply the other operations later, which makes the other configurations redundant.
+        // Visit first the configurations that have applied the fewest operations with an unknown outcome. These
+        // configurations keep the most options open, so the memo can then drop many of the others as redundant.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();

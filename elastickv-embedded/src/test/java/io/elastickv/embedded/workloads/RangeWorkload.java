@@ -58,7 +58,8 @@ public final class RangeWorkload extends Workload {
     @Override
     long check(ElastickvNode node) {
         List<String> booked = node.store().withTimeout(Duration.ofSeconds(30)).transact(tx -> booked(tx, seats(node)));
-        // Only a bug leaves fewer bookings: two transactions both saw all seats booked, and each cancelled a booking.
+        // Once all seats have been booked, at most one seat can be free. Two free seats mean that two transactions both
+        // saw all seats booked, and each cancelled a booking.
         expect(committed.get() < SEATS || booked.size() >= SEATS - 1, "too many bookings were cancelled: " + booked);
         return committed.get();
     }

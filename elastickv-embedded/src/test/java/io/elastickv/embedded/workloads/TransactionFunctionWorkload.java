@@ -19,8 +19,8 @@ import java.util.stream.LongStream;
  * Checks that each call of a transaction function takes effect exactly once. The function takes the next number from a
  * counter, stores the number under a key of that call (the receipt), and returns the number.
  *
- * <p>If a call took effect twice, its first number would be missing from the receipts. If a retried call returned a
- * wrong result, the result would differ from the receipt.
+ * <p>If a call took effect twice, its second number would overwrite its receipt, so the first number would be in no
+ * receipt. If a retried call returned a wrong number, that number would differ from the call's receipt.
  */
 public final class TransactionFunctionWorkload extends Workload {
     private static final String FUNCTION = "draw";

@@ -184,8 +184,8 @@ class ExportServerTest {
     }
 
     /**
-     * Pauses the shard's writes and resumes them, as an export does to fix the backup's contents. Also confirms that n1
-     * is the leader.
+     * Performs the export step that determines the backup's contents: pauses the shard's writes and resumes them.
+     * Resuming completes only after n2 has confirmed that n1 is still the leader.
      */
     private void cut() {
         ask(RpcMethods.BACKUP_FREEZE, LEASE_MILLIS).granted();

@@ -146,8 +146,8 @@ final class MergeIT {
             crashAll(cluster);
             assertOwnersCount(cluster, counts);
             for (EmbeddedNode node : nodes(cluster)) {
-                // The checkpoints now contain the slots that the merge moved, and entry versions that are higher than
-                // the log index.
+                // Wait for checkpoints that are written after the slots have moved. These checkpoints contain the moved
+                // entries, including entries whose versions are higher than the shard's log index.
                 awaitCheckpoint(node, 0);
                 awaitCheckpoint(node, 1);
             }
@@ -248,9 +248,9 @@ final class MergeIT {
     }
 
     /**
-     * A returning node must learn from the other nodes that its shard was merged into another shard. The merged shard
-     * no longer has a leader that could tell the node. The node that manages the cluster's layout (the catalog leader)
-     * does not contact non-members.
+     * A node is down while one of its shards is merged into another shard. When the node returns, it must learn from
+     * its peers that the shard is gone. The shard has no leader left to tell the node. The leader of the catalog (the
+     * cluster's layout) does not tell the node either, because it does not contact non-members.
      */
     @Test
     void aNodeThatWasAwayLearnsFromTheOthersThatAShardIsGone() {

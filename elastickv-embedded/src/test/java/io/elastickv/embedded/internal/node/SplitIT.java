@@ -150,9 +150,9 @@ final class SplitIT {
             cluster.restart(away);
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
-            // Expect at least two snapshots, one for each shard. There may be more, for two reasons. The catalog group
-            // may need a snapshot too. And with this small log limit, a new leader may discard entries that the
-            // receiver of an earlier leader's snapshot still needs.
+            // Expect at least two snapshots, one for each shard. The catalog group may need a third snapshot. A leader
+            // change can also cause an extra snapshot: the log limit is small, so the new leader may discard entries
+            // that the node still needs.
             Awaitility.await()
                     .atMost(SplitCluster.PATIENCE)
                     .pollDelay(Duration.ZERO)

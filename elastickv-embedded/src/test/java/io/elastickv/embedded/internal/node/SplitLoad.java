@@ -98,8 +98,9 @@ final class SplitLoad implements AutoCloseable {
             if (!(result instanceof CommandResult.SessionUnknown)) {
                 throw new AssertionError("unexpected " + result);
             }
-            // The session was opened in the parent shard after the split, so no command of this session has reached the
-            // child shard's slots. It is safe to open a new session.
+            // The slot now belongs to a child shard that was split off before this session was opened. The child shard
+            // does not know the session, so it has applied none of the session's commands. Retrying in a new session
+            // therefore cannot apply the increment twice.
             sessions.remove(shard);
         }
     }

@@ -27,9 +27,9 @@ class GroupClockTest {
     }
 
     /**
-     * An earlier leader's clock was an hour ahead, so the timestamps in the log are ahead of the wall clock. The
-     * group's clock continues from those timestamps and stamps all new entries. The group's clock must therefore run
-     * slower than the wall clock, or the wall clock would never catch up.
+     * An earlier leader's clock was an hour ahead, so the timestamps in the log are an hour ahead of the wall clock.
+     * The Raft group's clock must continue from those timestamps, and cannot jump back. Instead, the group's clock must
+     * run slowly until the wall clock has caught up.
      */
     @Test
     void slowsDownUntilTheWallClockCatchesUp() {

@@ -95,7 +95,8 @@ class ExactlyOnceTest {
         private final Map<String, Told<CommandResult>> writes = new HashMap<>();
         private final Map<Long, Map<Long, String>> keysBySequence = new HashMap<>();
         /**
-         * For each session and sequence number, how many of the sent copies of the command were not definitely refused.
+         * For each command, the number of attempts that may have reached the shard. An attempt stops counting once it
+         * is definitely refused.
          */
         private final Map<Numbered, Integer> notRefused = new HashMap<>();
 
@@ -155,8 +156,9 @@ class ExactlyOnceTest {
                 keys.put(envelope.sequence(), new String(((Command.Increment) envelope.command()).key(), UTF_8));
                 notRefused.merge(numberOf(envelope), 1, Integer::sum);
                 keys.forEach((sequence, key) -> {
-                    // The client may acknowledge a sequence number only after the write has ended. There is one
-                    // exception: if every attempt with that number was refused, the write has given up the number.
+                    // The client may acknowledge a sequence number only after the write with that number has ended.
+                    // Skip numbers whose attempts were all refused, because the write may have continued under a new
+                    // number.
                     if (sequence < envelope.ackedBelow()
                             && notRefused.get(new Numbered(envelope.sessionId(), sequence)) > 0) {
                         assertThat(writes.get(key).times())

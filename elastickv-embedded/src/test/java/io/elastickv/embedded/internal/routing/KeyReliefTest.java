@@ -58,8 +58,8 @@ final class KeyReliefTest {
     @Test
     void aKeyGetsItsPartOfWhatTheLeaderCouldDo() {
         relief.relieve(List.of(HOT), now);
-        // A write costs 10 us plus twice 5 us, so the leader could do 50,000 writes per second. The hot key gets half
-        // of that rate.
+        // A write costs a fixed 10 us, plus twice the apply time of 5 us. At 20 us per write, the leader could do
+        // 50,000 writes per second. The hot key gets half of that rate.
         assertThat(relief.tokensPerSecond()).isCloseTo(25_000, within(1.0));
         admitted("hot", 100_000);
         assertThat(admitted("hot", 100_000)).isCloseTo(25_000, within(2));
@@ -151,9 +151,9 @@ final class KeyReliefTest {
     }
 
     /**
-     * Throttling a hot key must not feed on itself. On a busy machine, the cost of interruptions is spread over the
-     * admitted writes. With fewer writes, each write seems more expensive, which could lower the admitted rate again
-     * and again.
+     * Throttling a hot key must not cause a feedback loop. On a busy machine, the measured time of the writes includes
+     * interruptions by other work. If fewer writes are admitted, each write gets a larger part of that time and seems
+     * more expensive. The throttle could then admit still fewer writes.
      */
     @Test
     void aBusyMachineDoesNotStarveAKey() {

@@ -85,8 +85,9 @@ final class MapCostTest {
     }
 
     /**
-     * A count of a map's entries must be able to continue in the middle of a slot. A leader of the previous release
-     * counts page by page, and the request for the next page may reach a leader of this release.
+     * A leader must accept a request to count a map's entries from a key in the middle of a slot. Such requests occur
+     * during an upgrade. The previous release counts page by page, and a leader of this release may receive the request
+     * for the next page.
      */
     @Test
     void aCountCanContinueInTheMiddleOfASlot() {
@@ -165,9 +166,9 @@ final class MapCostTest {
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // Eviction removes the entries below an age threshold. The partition's entries of one batch share a version, so
-        // they are all on the same side of the threshold. This maximum size puts the threshold in the middle of the
-        // second batch, where sampling errors cannot move it into the third batch.
+        // Eviction removes all entries that are older than a cutoff, which is estimated from a sample. The {c} entries
+        // of one write batch have the same age, so they are all evicted or all kept. This size limit puts the cutoff in
+        // the middle of the second batch. Even with a sampling error, the third batch then survives.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)

@@ -12,7 +12,8 @@ class MemoryLimitsTest {
     void allThatIsHeldFitsIntoTheHeap() {
         for (long heap = 96 * MIB; heap <= 64L << 30; heap += heap / 3) {
             MemoryLimits limits = MemoryLimits.of(heap);
-            // The sum includes the send buffers for two peers, and a leader's log and messages.
+            // The sum counts the send buffers of two peers. It also counts the log entries and messages that a leader
+            // holds.
             long held = limits.pendingBytes()
                     + limits.forwardedBytes()
                     + 2 * limits.sendingBytes()

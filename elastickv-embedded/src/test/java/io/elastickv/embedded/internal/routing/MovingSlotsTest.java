@@ -237,8 +237,8 @@ class MovingSlotsTest {
                     failures.add(key + ": " + told.failure());
                     assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
                     if (!world.hasLeapt) {
-                        // The slot's new owner may never have seen the session, but can still tell that the session has
-                        // not expired.
+                        // The write must not fail because of its session. Even if the slot has moved to a shard that
+                        // has never seen the session, that shard can tell that the session has not expired.
                         assertThat(told.failure()).as("seed %d: %s", seed, key).hasMessageNotContaining("session");
                     }
                     assertThat(count).as("seed %d: %s is unknown", seed, key).isBetween(0L, 1L);

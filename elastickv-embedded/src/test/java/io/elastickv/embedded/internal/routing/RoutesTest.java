@@ -164,8 +164,9 @@ class RoutesTest {
     }
 
     /**
-     * A shard was split and then merged again. One node knows only about the split. A second node missed both events,
-     * but has learned the latest ownership epoch. The first node must accept the second node's information.
+     * Shard 0 is split in epoch 2 and merged again in epoch 3. Node A has seen only the split. Node B has seen neither
+     * event, and knows only that shard 0 owns all slots in epoch 3. When B passes on this information, A must accept
+     * it.
      */
     @Test
     void aLaterEpochOfTheSameOwnerIsPassedOn() {
@@ -195,8 +196,9 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // Only the claim of epoch 1 says that the parent owns the upper half of the slots. The node must pass that
-        // claim on as epoch 1. If it said epoch 2, the receiver would ignore the real owner's claim of epoch 2.
+        // The node has learned that shard 0 owns the lower half of the slots in epoch 2. Its information about the
+        // upper half is still from epoch 1, and must be passed on with epoch 1. With epoch 2, the receiver would keep
+        // this outdated owner and ignore the real owner of epoch 2.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));

@@ -267,8 +267,8 @@ class CheckpointTest {
                         shard.apply(new Command.Delete(b("{same}" + i), Precondition.ALWAYS, false));
                     }
                 }
-                // With off-heap storage, the snapshot keeps the old values off the heap, so only an eighth of their
-                // size counts.
+                // Off-heap storage keeps the old values off the heap, and heldBytes() then counts only an eighth of
+                // their size.
                 int share = engine == StorageEngine.HEAP ? 1 : 8;
                 assertThat(capture.heldBytes()).isBetween((16L << 20) / share, (20L << 20) / share);
                 while (write.step()) {
@@ -294,7 +294,10 @@ class CheckpointTest {
         return ((QueryResult.Value) shard.query(new Query.Get(b(key)))).value();
     }
 
-    /** The chunks of values that were replaced during a capture are freed after the capture. */
+    /**
+     * While a checkpoint is being taken, overwritten values must be kept. Their off-heap memory must be freed
+     * afterwards.
+     */
     @Test
     void whatACaptureHeldOffHeapIsUsedAgain() throws IOException {
         CheckpointDirectory directory = CheckpointFixture.open(files);

@@ -151,7 +151,8 @@ final class HistoryBlocksTest {
                     }
                 }
                 replica.put(high, high, ExpiryChange.NEVER);
-                // The bucket of the first block now has the same last change and number of keys on both replicas.
+                // The first history block now differs between the replicas. However, the storage bucket that holds the
+                // block looks the same on both: it has the same last change and the same number of keys.
                 replica.apply(new BlockWatchCommand(0, ALL));
             }
             CheckpointManifest snapshot =

@@ -292,8 +292,8 @@ class SessionTest {
     }
 
     /**
-     * Simulates the last command of a session that will not be used again. That command acknowledges all earlier
-     * commands.
+     * A client can end a session with a command that changes no data and only acknowledges all earlier commands. The
+     * shard must then forget the results of the earlier commands.
      */
     @Test
     void aCommandWithoutAnEffectLetsGoOfAllBefore() {

@@ -103,8 +103,8 @@ final class Histories {
                         + " had been seen";
             }
         }
-        // If an operation saw the value N, then each number from 1 to N must come from one increment that began before
-        // the value was seen.
+        // If an operation saw the counter at N, then N different increments must have begun before that operation
+        // returned.
         succeeded.sort(Comparator.comparingLong(Counted::value).thenComparing(Counted::read));
         startsOfUnknown.sort(null);
         long made = 0;

@@ -45,8 +45,8 @@ final class Lane {
     private @Nullable Session session;
     private long sequence;
     /**
-     * The Raft group in which the operation's session was opened. If the operation is redirected to another group,
-     * {@code ackedBelow} keeps the session's acknowledged sequence number as of that moment.
+     * The Raft group in which the operation's session was opened. Other groups receive the acknowledgement in
+     * {@code ackedBelow}, which does not advance after the operation has left this group.
      */
     private int home;
 
@@ -66,8 +66,8 @@ final class Lane {
      */
     private long timeNeeded;
     /**
-     * The log time that the shard is known to have reached for the current read, or 0. When a range read is repeated,
-     * this value is kept.
+     * The timestamp up to which the current read has made the shard advance its log time, or 0 if it has not. A
+     * repeated range read passes this timestamp to the shard.
      */
     private long timeReached;
 

@@ -28,9 +28,11 @@ final class PartitionHistory {
     private static final int OPERATIONS_SHOWN = 12;
 
     /**
-     * The search cost of assuming that one more write with an unknown outcome took effect. The assumption costs as much
-     * as reordering this many completed operations. Without this cost, a depth-first search would try all subsets of
-     * the unknown writes before correcting a wrong order.
+     * Makes the search prefer orders that use few writes with an unknown outcome. The search continues with the order
+     * that has the best score. Each completed operation in an order adds 1, and each unknown write subtracts this
+     * penalty.
+     *
+     * <p>Without the penalty, the search would try all subsets of the unknown writes before correcting a wrong order.
      */
     private static final int UNKNOWN_WRITE_PENALTY = 8;
 
@@ -97,8 +99,8 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // Skip this configuration if the search has already reached the same state using only a subset of its
-            // unknown-outcome writes.
+            // Skip this configuration if an earlier configuration reached the same state without using any other writes
+            // of unknown outcome. The earlier configuration has at least the same options left.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {

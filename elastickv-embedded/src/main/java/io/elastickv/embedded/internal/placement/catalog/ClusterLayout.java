@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * original directory, and adds a {@link DirectoryReplacement} record for the new directory. Replacement records are
  * never removed. Two nodes can therefore merge their copies of the layout by taking the union of the records.
  *
- * <p>Two nodes can merge their copies of the layout without running consensus, because the layout does not decide who
- * votes in a Raft group. Even if the merged layout lists a member's new data directory, a replica in that directory
- * joins a Raft group only through the group's own configuration.
+ * <p>Merging two copies of the layout needs no consensus, because the layout never makes a replica a voter. Only a Raft
+ * group's own configuration does that. For example, a merged layout may list a member's new data directory. A replica
+ * in that directory still cannot vote until its group has added the replica.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *

@@ -22,9 +22,9 @@ public enum Phase {
      * The last step of a split: transfers the leadership of the shard that now owns exactly the requested slots to the
      * operation's target node.
      *
-     * <p>The shard whose leadership is transferred is normally a shard that the split has created. However, if the
-     * requested slots were at the start of the original shard's range, the original shard has kept exactly those slots.
-     * In that case, the leadership of the original shard is transferred.
+     * <p>The requested slots normally end up in a new shard. However, the original shard always keeps its lowest slots.
+     * For example, if slots 0-9 are requested from a shard with slots 0-99, this step transfers the leadership of the
+     * original shard.
      */
     HAND_OVER(6),
     /**

@@ -11,10 +11,9 @@ import java.util.regex.Pattern;
  * the text is just the {@code directory} field. For a replica that was added later, the text is {@code directory + "."
  * + version}.
  *
- * <p>The {@code version} field makes it possible to prove that a replica is permanently out of its Raft group. The
- * group's configurations have increasing numbers. A leader may add the replica only while the current configuration's
- * number is below {@code version}. So if a committed configuration has reached {@code version} and lacks the replica,
- * no leader can ever add the replica.
+ * <p>The {@code version} field can prove that a replica is permanently out of its Raft group. A group numbers its
+ * configurations in increasing order. A replica with version 7 may be added only while that number is below 7. So if
+ * configuration 7 or later is committed without the replica, the replica can never be added.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica
  * @param version the number of the Raft configuration that is meant to add this replica to its group, or 0 for a

@@ -208,9 +208,9 @@ final class MergeSteps implements Steps {
     /**
      * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
      *
-     * <p>This check is needed when the slots have moved but the response to the move request was lost. Repeating the
-     * request does not always reveal the outcome. The request goes to the merge's source shard, and requests are no
-     * longer routed to that shard once it has no slots left.
+     * <p>The merge needs this check if the response to {@link Actions#absorb} was lost. Sending that request again does
+     * not always work. The request goes to the source shard, and the source shard cannot be reached after its last
+     * slots have moved.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());

@@ -192,10 +192,9 @@ final class RequestHandler {
             }
         }
         if (known == null) {
-            // The history of operations may contain the removal of an earlier node with the same name. If clocks
-            // disagree, that removal could carry a later time than this join, and the joining node would seem to have
-            // been removed. To prevent this, record a join time that is later than the end of every operation in the
-            // history.
+            // A node counts as removed if the history has a removal of its name that is later than its join time. With
+            // a wrong clock, the removal of an earlier node with the same name could look later than this join. So
+            // choose a join time that is later than every operation in the history.
             long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),

@@ -35,8 +35,9 @@ final class DepartedReads {
     private final Map<Integer, Rates> byShard = new HashMap<>();
 
     /**
-     * Compares two consecutive load reports of a node, and remembers the replicas that are in the previous report but
-     * missing from the new report. {@code previousMillis} is the time at which the previous report arrived.
+     * Remembers the read rate of each replica that has disappeared from a node. Such a replica is listed in the node's
+     * {@code previous} report, but not in the new {@code report}. The previous report arrived at
+     * {@code previousMillis}.
      */
     void compare(LoadReport previous, long previousMillis, LoadReport report) {
         Set<Integer> present =

@@ -25,8 +25,8 @@ public record LoadReport(String node, long wallMillis, long freeBytes, double ut
      * @param term the replica's Raft term; if two replicas claim to be the leader, the replica with the higher term is
      *     the leader
      * @param leads whether the replica is the leader
-     * @param caughtUp whether the replica is up to date: of the log entries that it knows to be committed, at most the
-     *     newest are missing
+     * @param caughtUp whether the replica is intact and has applied all but the newest of the log entries that it knows
+     *     to be committed
      * @param entries the number of key-value entries in the replica
      * @param sizeBytes the number of bytes that a new replica would have to fetch from this replica
      * @param reading the replica's measured load

@@ -20,9 +20,9 @@ import java.util.List;
  * <p>The node's utilization (the fraction of its capacity in use) is stored in six spare bits of each replica's flags
  * byte. Every replica carries the same value.
  *
- * <p>The utilization has no field of its own because it was added without a new format version, and older nodes must
- * still read the report. Older nodes reject any data after the last replica. However, they read only two bits of each
- * flags byte and ignore the other six.
+ * <p>The utilization is stored in spare bits so that older nodes can still read the report. The utilization was added
+ * without a new format version. Older nodes would reject an extra field at the end of the report, but they ignore the
+ * six spare bits of a flags byte.
  */
 public final class LoadReportCodec {
 

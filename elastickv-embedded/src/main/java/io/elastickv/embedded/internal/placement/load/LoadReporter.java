@@ -15,8 +15,8 @@ public final class LoadReporter {
      * @param shard the id of the replica's shard
      * @param term the replica's Raft term
      * @param leads whether the replica is the leader
-     * @param caughtUp whether the replica is up to date: of the log entries that it knows to be committed, at most the
-     *     newest are missing
+     * @param caughtUp whether the replica is intact and has applied all but the newest of the log entries that it knows
+     *     to be committed
      * @param entries the number of key-value entries in the replica
      * @param sizeBytes the number of bytes that a new replica would have to fetch
      * @param meter the replica's load meter

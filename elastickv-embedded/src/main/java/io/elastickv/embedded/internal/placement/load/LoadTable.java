@@ -35,9 +35,14 @@ public final class LoadTable {
     public static final long SILENT_MILLIS = 5_000;
 
     /**
-     * The fraction of the cluster's operations that is large enough to matter to the planner. If a larger fraction
-     * belongs to loads that have just started, the average loads count as misleading. If all load except a smaller
-     * fraction has just stopped, the clients count as pausing.
+     * The share of the cluster's operations that is large enough to matter to the planner. The share is used in two
+     * checks:
+     *
+     * <ul>
+     *   <li>If shards whose load has just started have more than this share, the average loads count as misleading.
+     *   <li>If shards whose load has just stopped have more than {@code 1 - NOTICEABLE_SHARE}, the clients are assumed
+     *       to be pausing.
+     * </ul>
      */
     private static final double NOTICEABLE_SHARE = 0.05;
 

@@ -33,10 +33,9 @@ public record NodeLoadStats(
     /**
      * Computes a node's load statistics from the node's report.
      *
-     * <p>A replica that is catching up applies writes much faster than clients send them, and this temporary work
-     * should not count as load. Each replica's write load is therefore scaled by {@code clientWriteRate /
-     * appliedWriteRate}. For example, if a replica applies writes ten times as fast as clients send them, a tenth of
-     * its write load counts.
+     * <p>A replica that is catching up applies writes much faster than clients send them. This temporary work should
+     * not count as load, so each replica's write load is scaled to the clients' write rate. For example, if a replica
+     * applies writes ten times as fast as clients send them, a tenth of its write load counts.
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */

@@ -8,9 +8,11 @@ import java.util.Map;
 /**
  * Detects shards whose load has just stopped or started. Not thread-safe.
  *
- * <p>When a hot spot moves to other slots, the moving averages show the old slots as busy for several more seconds. The
- * planner would then move shards needlessly. To notice such a change sooner, this class compares the averages in two
- * reports from a shard's leader. From the change in the average, it computes the actual rate between the two reports.
+ * <p>A moving average reacts slowly. After a shard's load has stopped, the average shows the shard as busy for several
+ * more seconds, and the planner would move shards needlessly.
+ *
+ * <p>This class notices a change of load sooner than the moving average does. It takes the averages from two reports of
+ * the shard's leader, and computes the actual rate between the two reports.
  */
 final class Trends {
 
@@ -31,9 +33,10 @@ final class Trends {
     private static final double STOPPED_BELOW = 0.1;
 
     /**
-     * A shard's load that had stopped counts as resumed once the latest measured rate reaches this fraction of the
-     * moving average. The threshold is well above one half because of a timing error. A measurement can be half a
-     * second older than its report, and a stopped load then appears to run at about half of the average.
+     * A stopped load counts as resumed once the latest measured rate reaches this fraction of the moving average.
+     *
+     * <p>A fraction of 0.5 would be too low. A measurement can be half a second older than its report. That timing
+     * error alone can make a stopped load appear to run at half of the average.
      */
     private static final double RESUMED_FROM = 0.75;
 

@@ -12,8 +12,8 @@ import java.util.List;
  * <ol>
  *   <li>If an election has moved a shard's leadership away from the preferred node, the leadership is transferred back.
  *       The preferred node is the target of the shard's latest leadership transfer.
- *   <li>Further leadership transfers even out the work that the nodes do as leaders, measured as a long-term average.
- *       This stage corrects even small imbalances, provided that the nodes' total loads stay balanced.
+ *   <li>Leaderships move from nodes with much leader work to nodes with little leader work, judged by the long-term
+ *       average. Even a small difference is corrected, unless the transfer would unbalance the nodes' total loads.
  * </ol>
  *
  * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
@@ -34,9 +34,8 @@ final class LeaderBalance {
      * The minimum benefit of a leadership transfer, as a fraction of the load that the transfer moves. The benefit is
      * {@code max(loadA, loadB)} before the transfer minus the same value afterwards, where A and B are the two nodes.
      *
-     * <p>This minimum keeps measurement noise from causing leadership transfers that barely improve the balance. The
-     * risk arises with few shards: a good balance may then be impossible, so the planner keeps looking for transfers
-     * forever.
+     * <p>With few shards, a good balance may be impossible, so the planner never stops looking for transfers. Without a
+     * minimum benefit, measurement noise would then keep causing transfers that barely help.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -65,8 +64,8 @@ final class LeaderBalance {
      *
      * @param gain the minimum improvement that a leadership transfer must bring. The improvement is the drop in the
      *     maximum of the two nodes' values.
-     * @param gainPart the minimum improvement that a leadership transfer must bring, as a fraction of the shard's cost.
-     *     The transfer must reach both this minimum and {@code gain}.
+     * @param gainPart a second minimum for the improvement, as a fraction of the transferred shard's value. A transfer
+     *     must improve the balance by at least {@code max(gain, gainPart * shardValue)}.
      */
     private record Measure(
             double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {}
@@ -122,9 +121,9 @@ final class LeaderBalance {
      * Returns whether the node's recent load confirms an imbalance that the long-term average shows. The check is
      * needed because the long-term average may be out of date. Only the load from leading shards counts.
      *
-     * <p>If {@code high} is true, the node's recent load must be above the mean of all nodes. If {@code high} is false,
-     * the load must be below the mean. For every kind of {@code measure} other than {@code LEADING_LOAD}, the check is
-     * skipped and the result is true.
+     * <p>Only a {@code measure} of the kind {@code LEADING_LOAD} is checked; for other kinds, the result is always
+     * true. If {@code high} is true, the node's recent load must be above the mean of all nodes. Otherwise, the load
+     * must be below the mean.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);

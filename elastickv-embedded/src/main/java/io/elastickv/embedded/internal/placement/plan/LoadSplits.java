@@ -60,9 +60,9 @@ final class LoadSplits {
      * the first split moves half of the pieces together into the new shard. Later runs of the planner then split both
      * shards further, in parallel.
      *
-     * <p>How a split-off piece reaches its target node depends on that node. If the node already has a follower of the
-     * shard, the split operation also makes the node the leader of the new shard. If the node has no replica, the next
-     * run of the planner finds that the new shard fits the node, and moves it there.
+     * <p>The new shard starts on the same nodes as the original shard, so its load must still get to the target node.
+     * If the target node has a follower, the split operation can make that follower the new shard's leader. If the
+     * target node has no replica, the next run of the planner moves one there.
      */
     void split(int shard) {
         List<Shift> all = Division.of(shard, planning, destinations);

@@ -29,9 +29,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     private static final long PAGE_BYTES = 4096;
     private static final long MAX_SPARSE_BYTES = 3 << 20;
 
-    // Caps the estimate of the temporary memory, for buffers and garbage, that a node needs while it receives a
-    // replica. The cap is the node's memory limit divided by this number. The cap depends on the limit because a node
-    // with a larger heap uses more temporary memory.
+    // A node needs temporary memory for buffers and garbage while it receives a replica. The estimate of that memory is
+    // at most memoryLimit / TRANSFER_DIVISOR. The cap grows with the limit, because a node with a larger heap uses more
+    // temporary memory.
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
@@ -46,10 +46,11 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         /** The replica may fill the node up to its limit. Used for repairs and for moves that an operator requests. */
         NONE(0),
         /**
-         * Lets the estimated memory use exceed the node's limit by 8 %. This margin applies when a node has lost its
-         * data and gets one of its former replicas back. The estimate is higher than the real use, and includes
-         * temporary memory for the copy. Without the margin, a node that was full before the loss could not get all its
-         * replicas back.
+         * The estimated memory use may exceed the node's limit by 8 %. Used when a node has lost its data and gets one
+         * of its former replicas back.
+         *
+         * <p>A node that was full before the loss needs this allowance to get all its replicas back. The reason is that
+         * the estimate is higher than the real use, and also includes temporary memory for the copy.
          */
         OVERDRAFT(-0.08);
 
@@ -94,9 +95,11 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * Returns whether the node can receive a replica and still have room for new writes. The required room is a
-     * fraction of the memory that is available for data, not of the total memory. That way, a node whose application
-     * uses most of the memory needs little spare room, and can still receive small replicas.
+     * Returns whether the node can receive a replica and still have room for new writes.
+     *
+     * <p>The room for new writes is a fraction of the memory that is available for data, not of the total memory. For
+     * example, if the application leaves 100 MB for data, only 10 MB must stay free. Such a node can therefore still
+     * receive small replicas.
      *
      * @param held the data of the replicas that the node already has
      */

@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 final class MemoryTracker {
 
     /**
-     * Used to estimate the largest chunk of data that a merge of two shards moves in one step. The estimate is the heap
-     * usage at which a node refuses writes, divided by this number. A chunk can be larger only if it consists of one
-     * large slot. For such a chunk, the merge itself checks that enough memory is free.
+     * A merge moves data in chunks, and the planner assumes that a chunk has at most {@code heapLimit / CHUNK_DIVISOR}
+     * bytes. The heap limit is the heap usage at which a node refuses writes.
+     *
+     * <p>Only a chunk that consists of one large slot can be bigger. For such a chunk, the merge itself checks that
+     * enough memory is free.
      */
     private static final int CHUNK_DIVISOR = 8;
 

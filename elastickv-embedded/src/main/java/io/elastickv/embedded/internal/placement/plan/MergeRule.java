@@ -127,8 +127,8 @@ final class MergeRule {
     }
 
     /**
-     * Returns whether the shard may be merged although it is not idle. Such an early merge is allowed for a small shard
-     * with little load, when the splits for moving hot spots have created too many shards.
+     * Returns whether the shard may be merged although it is not idle. A hot spot that keeps moving causes many splits.
+     * If those splits have left too many shards, a small shard with little load may be merged.
      */
     private boolean isLeftBehind(int shard) {
         double cost = (shards.leadCost[shard] + shards.replicaCost[shard]) * Math.max(1, shards.steadiness[shard]);

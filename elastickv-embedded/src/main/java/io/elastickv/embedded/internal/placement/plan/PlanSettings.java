@@ -90,8 +90,8 @@ public record PlanSettings(
      *
      * @param moveMillis how long balancing must leave a shard alone after the shard's leadership was transferred or one
      *     of its replicas was moved
-     * @param smallMoveMillis a replacement for {@code moveMillis}, the wait between two moves of a shard, that applies
-     *     when a small shard is moved to spread load
+     * @param smallMoveMillis how long a small shard must be left alone after a move, before the shard may move again to
+     *     spread load. Larger shards wait for {@code moveMillis}.
      * @param failureMillis the time from a failed operation to the next attempt
      */
     public record Cooldowns(long moveMillis, long smallMoveMillis, long failureMillis) {}
@@ -115,10 +115,9 @@ public record PlanSettings(
      * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
      * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
      *     queue for several times its service time, and the wait grows quickly with more load.
-     * @param room the highest utilization at which a node may still take load from a node that is short of capacity.
-     *     The value is well below {@code scarce}, the utilization that counts as short of capacity. Nodes on the same
-     *     machine measure the same utilization, with small differences in timing. Without the gap, these differences
-     *     would make such nodes shift load to each other.
+     * @param room the highest utilization at which a node may take load from an overloaded node. Nodes on the same
+     *     machine measure almost the same utilization, and must not shift load to each other. The value is therefore
+     *     well below {@code scarce}, the utilization at which a node counts as overloaded.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {

@@ -124,8 +124,8 @@ final class PlanningPass {
 
     /** Records that an action was considered but not taken. */
     void recordNotDone(Rule rule, String subject, String reason) {
-        // The plan groups skipped actions by the text of their reason. The texts about a lack of memory differ only in
-        // their numbers. Treat all these texts as one reason, so that they do not crowd out the other reasons.
+        // The plan lists a limited number of distinct reasons. Reasons about a lack of memory differ only in their
+        // numbers, so count all of them as one reason. Otherwise, they could fill the list.
         String kind = rule + (reason.startsWith(Plan.NotDone.NO_MEMORY) ? Plan.NotDone.NO_MEMORY : reason);
         Plan.NotDone earlier = notDone.get(kind);
         if (earlier != null) {
@@ -194,12 +194,14 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the total loads of the nodes {@code from} and {@code to} stay close to the mean after a
-     * leadership transfer between them. Leading shards is only one part of a node's total load. If a transfer evened
-     * out this part but unbalanced the totals, the planner would immediately undo the transfer.
+     * Returns whether both nodes' total loads stay close to the mean if a leadership moves from {@code from} to
+     * {@code to}.
      *
-     * <p>If either node has run out of CPU capacity, the result is false. On such a node, every leadership transfer
-     * costs throughput. {@link SpreadRule} decides which transfers are worth that cost.
+     * <p>A node's total load is its work as a leader plus its work as a replica. A transfer can even out the leader
+     * work and still unbalance the totals. The planner would immediately undo such a transfer.
+     *
+     * <p>The result is always false if either node has run out of CPU capacity. A leadership transfer costs throughput
+     * on such a node, so the decision is left to {@link SpreadRule}, which handles overloaded nodes.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();

@@ -24,8 +24,8 @@ final class ReplicaBalance {
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * After an operation has spread load, this rule waits for this long before it moves replicas to or from nodes that
-     * have run out of CPU capacity.
+     * How long this rule leaves nodes alone that have run out of CPU capacity. During this time, the rule moves no
+     * replicas to or from such nodes. The time starts at the end of the latest operation that spread load.
      */
     private static final long POSTPONED_MILLIS = 600_000;
 
@@ -85,9 +85,9 @@ final class ReplicaBalance {
     /**
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
-     * <p>The tolerance is normally {@code difference}. If {@code difference} is below 2, the tolerance is
-     * {@code min(difference + 1, 2)} instead. The added 1 lets every node have one replica more or fewer than the mean.
-     * The cap of 2 keeps a node without any replicas from counting as balanced and never receiving a replica.
+     * <p>A {@code difference} of 2 or more is returned unchanged. A smaller {@code difference} is raised by 1, so that
+     * a node may always have one replica more or fewer than the mean. The raised value is capped at 2. Without the cap,
+     * a node with no replicas could count as balanced and never receive a replica.
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));

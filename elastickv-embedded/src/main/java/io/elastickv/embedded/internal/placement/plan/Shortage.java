@@ -10,19 +10,21 @@ package io.elastickv.embedded.internal.placement.plan;
  *
  * <p>Normally, a shard is split to spread load only if its leader's node is short of CPU capacity.
  *
- * <p>Whole shards may move as soon as any node is short of CPU capacity, even between two nodes that are not short.
- * Such a move makes room for the shards of the overloaded node. For example, the zone rules may allow an overloaded
- * node's shard to go only to nodes that are already busy.
+ * <p>Once any node is short of CPU capacity, whole shards may move between all nodes. For example, the zone rules may
+ * allow a shard of overloaded node A to go only to node B, which is already busy. Moving one of B's shards to node C
+ * then makes room on B.
  *
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>A node that is already involved in spreading load (see {@link SpreadingNodes}) counts as having spare capacity
- * even if its CPU is busy, because its batches can still grow. The exception is a node that carries far less than the
- * mean load, whose CPU must be busy with other work.
+ * <p>While a node takes part in spreading load (see {@link SpreadingNodes}), the planner may give the node more load even if
+ * its CPU is busy. The node is expected to cope by processing requests in larger batches.
  *
- * <p>A node's load report may lack the CPU utilization. Such a node may both give up load and take load, and the
- * planner decides only by the node's share of the total load.
+ * <p>Larger batches do not help a node that has a busy CPU but far less than the mean load. Other work must be using
+ * that CPU, so the node does not count as having spare capacity.
+ *
+ * <p>If a node's load report does not include the CPU utilization, the planner looks only at the node's share of the
+ * total load. Depending on that share, the node may give up load or take load.
  *
  * <p>A node that has sent no load report is treated neutrally: it does not count as short of capacity, and it does not
  * count as having spare capacity. Reports are missing shortly after a placement driver has started, because the nodes'
@@ -41,9 +43,9 @@ final class Shortage {
     private static final double STANDS_OUT = 1.5;
 
     /**
-     * The minimum load, as a fraction of the mean load, at which a node with a busy CPU is assumed to be able to take
-     * more requests by using larger batches. If a node carries less load and its CPU is still busy, other work is using
-     * the CPU, and larger batches would not help.
+     * A node with a busy CPU can often take more requests by processing them in larger batches. The planner assumes so
+     * only if the node carries at least this fraction of the mean load. Below this fraction, other work is keeping the
+     * CPU busy, and larger batches would not help.
      */
     private static final double LEAST_ELASTIC = 0.4;
 
@@ -71,10 +73,10 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // Compute the highest utilization at which a node may still take load. A receiver must be clearly less utilized
-        // than the busiest node. This excludes nodes that share a resource with the busiest node, because they measure
-        // nearly the same utilization. Only nodes above the mean load are candidates for the busiest node, because only
-        // those nodes give up load.
+        // Compute the highest utilization at which a node may still take load. The limit is clearly below the
+        // utilization of the busiest node. A node that shares a resource with the busiest node measures nearly the same
+        // utilization, and so takes no load. The busiest node is chosen among the nodes above the mean load, because
+        // only those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
@@ -86,13 +88,12 @@ final class Shortage {
         for (int n = 0; n < nodes.size; n++) {
             int others = open - (room[n] && nodes.active[n] ? 1 : 0);
             reason[n] = bySlots || (loads.hasReported(nodes.name(n)) && !(use[n] < scarce) && others > 0);
-            // Decide whether this node gives the planner a reason to move load. A node that is short of CPU capacity is
-            // a reason only if it carries more than the mean load. If the node carries less, something else is using
-            // its CPU, and moving load would not fix that.
+            // A node that is short of CPU capacity needs to shed load only if it carries more than the mean load. If
+            // the node carries less, something else is using its CPU, and moving load would not help.
             //
-            // If a node does not report its CPU utilization, the node is a reason to move load unless its load is far
-            // below the mean. The threshold is this low because, for such nodes, the planner evens out even small
-            // differences in the work of leading shards.
+            // A node with an unknown CPU utilization counts as needing to shed load unless its load is far below the
+            // mean. This low threshold lets the planner correct even small differences in the leader work of such
+            // nodes.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;
@@ -151,8 +152,8 @@ final class Shortage {
     }
 
     /**
-     * Returns whether the node would still have enough CPU capacity if its utilization doubled. A merge of two shards
-     * can double the utilization, because one event loop then does the work that two event loops did before.
+     * Returns whether the node would still have enough CPU capacity if its utilization doubled. Merging two shards can
+     * double the utilization: the shards may have run on two threads, and the merged shard runs on one thread.
      */
     boolean couldDouble(int node) {
         return !(2 * use[node] >= PlanSettings.DEFAULT.balance().scarce());

@@ -31,8 +31,8 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     static final int SLOTS_OF_BUCKET = 256;
 
     /**
-     * The extra {@link #imbalance} that is accepted in order to split a shard between two storage buckets, compared
-     * with the most even split.
+     * A split at a boundary between storage buckets is preferred even if it divides the load less evenly. Its
+     * {@link #imbalance} may exceed the imbalance of the most even split by this much.
      */
     private static final double BORDER_ALLOWANCE = 0.1;
 
@@ -117,9 +117,10 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Chooses a split that gives the new shard about the fraction {@code part} of the load. Alternatively, the split
-     * can give a slot that has more than half of the load a shard of its own. Returns null if no range of slots comes
-     * close to {@code part}.
+     * Chooses a split that gives the new shard about the fraction {@code part} of the load. Returns null if no range of
+     * slots comes close to that fraction.
+     *
+     * <p>If one slot has more than half of the load, {@code part} is ignored, and that slot gets a shard of its own.
      */
     static @Nullable SplitPoint ofPart(List<SlotRange> slots, SlotLoads loads, double part) {
         int[] slot = flatten(slots);

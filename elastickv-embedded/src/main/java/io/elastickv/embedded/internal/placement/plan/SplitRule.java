@@ -8,23 +8,26 @@ package io.elastickv.embedded.internal.placement.plan;
  * rule splits off a part of one shard and lets a less loaded node lead the new shard. The split waits until no other
  * placement operation is running or planned.
  *
- * <p>A node that has run out of CPU capacity gets no split for evening out leaders. On such a node, only the total load
- * matters, and every additional shard makes the request batches smaller and less efficient.
+ * <p>If a node has run out of CPU capacity, this rule does not split the node's shards to even out the leaders' work.
+ * Only the total load matters on such a node. A split would raise that load, because more shards mean smaller, less
+ * efficient request batches.
  */
 final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * The threshold for evening out two nodes with a leadership transfer instead of a split. The load to move is half
-     * of the difference between the nodes' loads. If {@code loadToMove >= LEAST_FOR_TRANSFER * loadOfLeadingTheShard},
-     * the whole shard is about small enough to move. {@link LeaderBalance} can then transfer its leadership, and no
-     * split is needed.
+     * Decides whether two nodes are evened out by a leadership transfer or by a split. If at least this fraction of a
+     * shard's leader work has to move, no split is made. {@link LeaderBalance} transfers the leadership of the whole
+     * shard instead.
+     *
+     * <p>For example, nodes with leader loads of 100 and 40 are even once 30 has moved. That is 75 % of a shard with a
+     * load of 40, so the whole shard can move.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * A split to even out the leaders' work is made only if leader-only work is at least this fraction of the cluster's
-     * load. Below this fraction, the split would gain too little. For example, there is almost no leader-only work if
-     * the load is mostly reads of a hot key that all replicas serve.
+     * The minimum share of the cluster's load that must come from leading shards. Below this share, evening out the
+     * leaders' work gains too little, so no shard is split for that purpose. For example, the share is almost 0 if the
+     * load is mostly reads of a hot key that all replicas serve.
      */
     private static final double LEAST_LED = 0.25;
 

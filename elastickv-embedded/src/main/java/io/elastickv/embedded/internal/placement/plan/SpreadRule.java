@@ -36,10 +36,12 @@ final class SpreadRule {
     private static final double UNAVOIDABLE_WEIGHT = 10;
 
     /**
-     * Limits how many postponed operations one run of the planner works out. An operation is postponed if a limit on
-     * moves or transfers keeps it from starting now. Beyond this number, the rule stops planning for a node at the
-     * node's next postponed operation. Planning thousands of operations that cannot start would take seconds in a large
+     * Limits how far one run of the planner plans ahead. The rule also plans moves and transfers that cannot start yet
+     * because too many operations are running. Planning thousands of such operations would take seconds in a large
      * cluster.
+     *
+     * <p>Once the run has planned this many waiting operations, each further waiting operation ends the planning for
+     * its node.
      */
     private static final int MOST_DELAYED = 64;
 

@@ -6,9 +6,13 @@ import java.util.List;
  * The set of nodes that are currently involved in spreading load. A node is involved if it has a replica of a shard on
  * which a load-spreading operation ran recently. Such an operation is a split, a leadership transfer or a replica move.
  *
- * <p>Spreading a hot spot takes several operations, so the planner treats the nodes involved specially until the work
- * is finished. First, the thresholds for moving more load between these nodes are easier to meet than at the start.
- * Second, optional work, such as evening out replica counts, avoids these nodes.
+ * <p>Spreading the load of a hot spot takes several operations. Until the last operation has finished, the planner
+ * treats the involved nodes differently in two ways:
+ *
+ * <ul>
+ *   <li>A smaller imbalance than usual is enough to move more load between these nodes.
+ *   <li>Optional work, such as evening out replica counts, avoids these nodes.
+ * </ul>
  */
 final class SpreadingNodes {
 

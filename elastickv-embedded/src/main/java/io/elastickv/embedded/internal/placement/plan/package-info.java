@@ -46,9 +46,13 @@
  * <p>Cheap operations are based on the average load over a few seconds. These operations are leadership transfers,
  * splits, and moves of small shards.
  *
- * <p>In two cases, the planner acts only if the 30-second average load also shows the imbalance. The first case is
- * moving a replica of a large shard. The second case is correcting a small imbalance in the work that the nodes do as
- * leaders.
+ * <p>The planner also keeps a 30-second average of the load. Two kinds of operation start only if both the short-term
+ * average and the 30-second average show an imbalance:
+ *
+ * <ul>
+ *   <li>moving a replica of a large shard;
+ *   <li>correcting a small difference in the work that the nodes do as leaders.
+ * </ul>
  *
  * <p>Client operations are processed in batches. Spreading them over more nodes makes the batches smaller, so each
  * operation costs more. The planner therefore normally spreads load only if one node is short of CPU capacity and
@@ -64,14 +68,14 @@
  * <h2>Why the planner converges</h2>
  *
  * <ul>
- *   <li>Balancing starts only when a node's load exceeds {@code mean * start}, and continues until the load has fallen
- *       to {@code mean * stop}. Both factors are settings, and {@code stop} is the lower factor. The planner keeps no
- *       state, so it learns from the recent operations in the cluster's metadata that balancing has started (see
+ *   <li>Balancing starts when a node's load exceeds {@code mean * start}, and continues down to the lower threshold
+ *       {@code mean * stop}. Both factors are settings. Between the two thresholds, the planner must know whether
+ *       balancing has already started. It finds the answer in the cluster's history of recent operations (see
  *       {@link io.elastickv.embedded.internal.placement.plan.SpreadingNodes}).
- *   <li>Every leadership transfer or replica move must lower the maximum of its two nodes' loads by at least the
- *       setting {@code gain}. Each operation thus lowers the sum of the squares of all nodes' loads by at least
- *       {@code 2 * movedLoad * gain}. This sum cannot fall forever. Under a constant load, the operations therefore
- *       come to an end and cannot form a cycle.
+ *   <li>After a leadership transfer or a replica move, both nodes must have less load than the busier node had before.
+ *       The margin must be at least the setting {@code gain}. Each operation thus lowers the sum of the squared node
+ *       loads by at least {@code 2 * movedLoad * gain}. The sum cannot fall forever, so under a constant load the
+ *       operations end.
  *   <li>Some operations balance a count, such as the number of leaders or replicas per node, instead of the load. Such
  *       an operation must not raise a node's total load above {@code mean * stop}, the level at which load balancing
  *       stops.

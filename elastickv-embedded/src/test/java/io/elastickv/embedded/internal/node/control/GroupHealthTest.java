@@ -89,8 +89,8 @@ class GroupHealthTest {
     }
 
     /**
-     * While a lost replica is being replaced, both the lost replica and the new replica count when the size of a
-     * majority is computed. The lost replica stops counting only when it is removed from the group.
+     * A new replica does not make the group healthy while the lost replica that it replaces is still a member. Until
+     * the lost replica is removed, both replicas count towards the size of a majority.
      */
     @Test
     void aReplicaThatIsMadeAnewDoesNotCountBeforeTheLostOneHasGone() {

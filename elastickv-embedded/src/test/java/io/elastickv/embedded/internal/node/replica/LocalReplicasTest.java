@@ -204,8 +204,9 @@ final class LocalReplicasTest {
     }
 
     /**
-     * A follower can append and apply an entry within one event-loop iteration. The entry is submitted to the disk log
-     * only at the end of the iteration, so the entry can be applied before the log has received it.
+     * Tests a follower that applies a split before the split's entry has reached the disk log. A follower can receive
+     * and apply an entry in one event-loop iteration, but passes entries to the disk log only at the end of the
+     * iteration.
      */
     @Test
     void theLogHasASplitBeforeItIsToldThatTheSplitIsCommitted() {
@@ -352,9 +353,9 @@ final class LocalReplicasTest {
     }
 
     /**
-     * Until a newly split shard has a checkpoint, its initial state exists only in the parent shard's log. If the new
-     * replica fails, it must get its state from other replicas. Otherwise, the parent's log would have to be kept until
-     * the next startup.
+     * A newly split shard's replica that fails before its first checkpoint must get its state from other replicas. The
+     * only local source of that state is the parent shard's log. To recover from that source, the node would have to
+     * keep the parent's log until the next startup.
      */
     @Test
     void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {

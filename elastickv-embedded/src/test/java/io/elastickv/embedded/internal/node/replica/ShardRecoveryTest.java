@@ -363,8 +363,8 @@ class ShardRecoveryTest {
             log.close();
         }
         start(nextBoot);
-        // Other replicas may still have the entries that this replica lacks. Only a leader's log can show which entries
-        // are permanently lost.
+        // Recovery must keep reporting the loss, because other replicas may still have the missing entries. Only a
+        // leader's log can show which entries are permanently lost.
         assertThat(recover(true).restored().memoryLoss()).isEqualTo(new LogLoss(1, true));
         log.close();
         start(nextBoot);

@@ -67,8 +67,8 @@ class ClockOfAFormerDriverTest {
         rig.succeed(0);
         rig.round();
         assertThat(told(rig)).containsExactly("n4");
-        // Much later, the application is no longer notified that the node was released, even by a placement driver that
-        // has taken over.
+        // A placement driver reports only recent releases. After eleven minutes, the application is not told about n4
+        // again.
         rig.rounds(11 * ROUNDS_A_MINUTE);
         assertThat(told(rig)).isEmpty();
     }

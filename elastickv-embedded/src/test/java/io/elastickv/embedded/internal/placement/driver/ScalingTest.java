@@ -130,8 +130,8 @@ class ScalingTest {
     }
 
     /**
-     * The cluster must request a new node so that a drain can finish. The drained replicas have nowhere to go, because
-     * one of the possible target nodes is lost.
+     * A drain needs a node that can take the replicas. Here, only two of the required three nodes are active, so the
+     * cluster must request a new node while the drain is running.
      */
     @Test
     void aDrainThatLacksANodeGetsOne() {

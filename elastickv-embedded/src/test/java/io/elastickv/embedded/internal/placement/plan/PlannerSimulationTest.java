@@ -363,8 +363,8 @@ final class PlannerSimulationTest {
         assertThat(Arrays.stream(perMinute).average().orElseThrow())
                 .as(Arrays.toString(perMinute))
                 .isLessThan(50);
-        // Postpone merges until after this check. Some shards were split minutes ago and are now cold, so the planner
-        // would merge them. Those merges would not be a response to load, which is all that this check is about.
+        // Check that the planner stops reacting to the load, with merges switched off. Otherwise, the planner would
+        // merge shards that have become cold, and those unrelated merges would fail the check.
         PlanSettings settings = cluster.settings;
         cluster.settings = settings.with(new PlanSettings.Merging(Long.MAX_VALUE, 20, 512 * MIB, 1));
         assertRestsAfter(cluster, 120);

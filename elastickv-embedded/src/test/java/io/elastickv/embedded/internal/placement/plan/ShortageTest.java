@@ -139,7 +139,7 @@ final class ShortageTest {
         assertThat(cluster.counts).containsKey("SplitShard");
     }
 
-    /** The load of one hot shard must not change how many of the other shards the new node receives. */
+    /** A new node must get its fair share of replicas and leaders, even if one shard has most of the load. */
     @Test
     void aNewNodeGetsItsPartOfReplicasAndLeadersWithoutAnyShortage() {
         for (int seed = 0; seed < 50; seed++) {

@@ -123,8 +123,9 @@ final class SpreadingTest {
     }
 
     /**
-     * After the cluster's throughput has fallen, every shard's long-term average is far above its current load. The
-     * planner must not mistake this for a hot spot that has moved.
+     * A new node must get leaderships at once, even if the whole cluster's load has just fallen. The planner normally
+     * does not move a shard whose load is dying down. That exception must not apply when the load of every shard has
+     * fallen.
      */
     @Test
     void aNodeThatJoinsAfterTheThroughputHasFallenLeadsAtOnce() {

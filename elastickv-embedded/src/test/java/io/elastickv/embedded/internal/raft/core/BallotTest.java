@@ -63,8 +63,9 @@ class BallotTest {
     @Test
     void lossesOfDifferentTermsAreCountedSeparately() {
         long more = FORGOT + 2;
-        // One voter may have lost entries of terms up to 7, and a second voter entries of terms up to 9. The third
-        // voter's vote is needed, because that voter may have acknowledged entries of terms 8 and 9.
+        // Of three voters, the first may have lost entries up to term 7, and the second up to term 9. An entry of term
+        // 8 or 9 may have been committed by the second and third voters, and then lost by the second. Only the third
+        // voter would still have that entry, so the candidate needs the third vote.
         assertThat(ballot(3, FORGOT, more).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, FORGOT, more, REMEMBERS).elects(LAST_TERM)).isTrue();
     }

@@ -136,8 +136,8 @@ class RaftLeaseTest {
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");
         assertThat(cluster.core("n2").term()).isEqualTo(1);
-        // The promise of n2 not to vote during the leader's lease also holds if n2 learns of the new term from another
-        // message.
+        // Node n2 has promised not to vote during the leader's lease. Now another message first moves n2 to the new
+        // term. Even then, n2 must refuse to vote.
         cluster.core("n2").step("n3", new RaftMessage.VoteResponse(9, false));
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");

@@ -65,9 +65,8 @@ class RaftMembershipTest {
     }
 
     /**
-     * A learner must become the leader as a last resort, because no other node can be elected. The remaining candidate
-     * needs the learner's vote. The learner refuses that vote, because the candidate's log is shorter than the
-     * learner's log.
+     * A learner must become the leader if no other node can be elected. Here, the only other candidate needs the
+     * learner's vote. The learner cannot give that vote, because the learner has a longer log than the candidate.
      */
     @Test
     void aLearnerWithTheLongestLogLeadsAsALastResortAndHandsOver() {

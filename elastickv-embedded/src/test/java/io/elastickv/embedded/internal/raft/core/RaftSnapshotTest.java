@@ -271,8 +271,9 @@ class RaftSnapshotTest {
         one.start("n1");
         byte[] marker = {42};
         one.core("n1").markLosses(wallMillis -> Optional.of(marker));
-        // After losing entries, the leader writes a marker entry that reports the loss. The node must remember the loss
-        // until that entry is committed, or a crash could prevent the marker from ever being written.
+        // A leader that has lost entries reports the loss by writing a marker entry. The node's "memory lost" flag must
+        // stay set until the marker is committed. If the flag were cleared earlier and the node crashed, the marker
+        // would never be written.
         assertThat(one.core("n1").memoryLost()).isTrue();
 
         one.elect("n1");

@@ -121,8 +121,8 @@ final class ScriptedCluster {
     }
 
     /**
-     * Gives a stopped node the initial state of a group that was split off at {@code index}, including its vote in the
-     * first term.
+     * Prepares a stopped node as if a split at log index {@code index} had just created its Raft group. The node starts
+     * with the term and the vote in {@code vote}.
      */
     void plantSplitOrigin(String name, long index, HardState vote) {
         Node node = node(name);

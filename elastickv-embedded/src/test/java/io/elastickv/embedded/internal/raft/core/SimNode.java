@@ -135,8 +135,9 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // A restarted replica normally works without its stored commit index. After a power cut of all nodes, the
-        // replica needs that index to notice that the group has replaced entries that were committed.
+        // Some restarts forget the stored commit index, because Raft normally does not need it. Runs with power cuts of
+        // all nodes always keep the index. In those runs, committed entries can be replaced, and a replica needs the
+        // index to notice that.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,

@@ -45,7 +45,10 @@ final class SimOracle {
     private final TreeMap<Long, Set<Configuration>> proposed = new TreeMap<>();
 
     private long acknowledgedIndex;
-    /** The highest term whose entries all nodes may have lost in a power cut, or 0 if there was no such power cut. */
+    /**
+     * The highest term that had a leader before the last power cut of all nodes, or 0 if there was no such power cut.
+     * Entries up to this term may have been lost on every node.
+     */
     private long powerCutTerm;
     /** Whether no entry has been committed since the last power cut. */
     private boolean undecided;

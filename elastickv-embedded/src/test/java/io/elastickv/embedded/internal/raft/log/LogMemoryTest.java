@@ -254,8 +254,8 @@ class LogMemoryTest {
         assertThat(log.group(3).memoryLost())
                 .as("the loss flag of a group that never stored anything")
                 .isFalse();
-        // The log must keep its record of the loss through each of these events: a kill, a clean close, a switch to
-        // fsync, and the freeing of the segment that holds the record.
+        // The log must still report the loss after a kill, after a clean close, and after a switch to fsync. The same
+        // holds after the segment that recorded the loss has been freed.
         files = files.afterKill();
         log = NodeLog.open(options(files, "b"));
         assertThat(log.group(1).memoryLost()).isTrue();

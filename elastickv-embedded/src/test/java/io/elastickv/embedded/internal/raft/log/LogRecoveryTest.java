@@ -510,8 +510,8 @@ class LogRecoveryTest {
 
     @Test
     void anOldFrameBehindTheCutIsNeverTakenForANewOne() {
-        // A long, partly written frame contains bytes that look like a valid frame header at their offset. Only the
-        // salt of that false header is wrong.
+        // Append a long, partly written frame, and put a fake frame header inside it. The fake header is valid except
+        // for its salt, the number that ties a frame to its log segment.
         Written written = written(10, 3, 1 << 20);
         Frame last = written.lastFrame();
         byte[] content = Arrays.copyOf(written.files.content(FIRST), last.end + 4096);

@@ -26,8 +26,8 @@ class KeyTreeTest {
     private long pageBytes;
 
     /**
-     * Long key paddings cover two cases: records whose length fields need two or three bytes, and leaves that are
-     * divided because of their size in bytes.
+     * The cases with a large {@code padding} have long keys. Long keys need a length field of two or three bytes. They
+     * also make leaves split because of their size in bytes.
      */
     @ParameterizedTest
     @CsvSource({
