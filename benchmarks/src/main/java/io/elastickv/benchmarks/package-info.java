@@ -1,7 +1,7 @@
 /**
  * Benchmarks of a whole cluster, whose nodes run either in this process or in child processes.
  *
- * <p>Large because each benchmark has its own class.
+ * <p>This package is large because each benchmark has its own class.
  */
 @NullMarked
 package io.elastickv.benchmarks;

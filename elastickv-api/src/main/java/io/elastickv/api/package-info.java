@@ -16,7 +16,7 @@
  * is safe. Parameters and return values are never null unless they are annotated with {@code Nullable}. At run time,
  * this package depends neither on the implementation nor on any third-party library.
  *
- * <p>Large because the whole API is in this package, so that an application needs only one import.
+ * <p>This package is large because the whole API is in this package, so that an application needs only one import.
  */
 @NullMarked
 package io.elastickv.api;

@@ -43,7 +43,7 @@ final class SourcesTest {
                 .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
         sizes.forEach((folder, classes) -> {
             if (classes > MAX_CLASSES) {
-                assertThat(folder.resolve(PACKAGE_INFO)).content().contains("Large because");
+                assertThat(folder.resolve(PACKAGE_INFO)).content().contains("This package is large because");
             }
         });
     }

@@ -6,7 +6,8 @@
  * the snapshot. The export then transfers the data to the requesting node and writes the backup file. An import reads
  * the file and writes the entries to the cluster.
  *
- * <p>Large because the exporter, the exporting leaders and the importer share one file format and one protocol.
+ * <p>This package is large because the exporter, the exporting leaders and the importer share one file format and one
+ * protocol.
  */
 @NullMarked
 package io.elastickv.embedded.internal.backup;

@@ -7,7 +7,8 @@
  * <p>The records do not copy arrays. A caller must not modify an array after passing the array to a record, and must
  * not modify an array that a record returns.
  *
- * <p>Large because all subtypes of a sealed type must be in the same package, together with the values that they carry.
+ * <p>This package is large because all subtypes of a sealed type must be in the same package, together with the values
+ * that they carry.
  */
 @NullMarked
 package io.elastickv.embedded.internal.command;

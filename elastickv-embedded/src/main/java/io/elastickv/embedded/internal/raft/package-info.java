@@ -3,7 +3,8 @@
  * groups. For each group, a {@code ReplicaGroup} performs the actions that the core requests: it writes to the log,
  * sends messages and applies committed entries.
  *
- * <p>Large because the parts of a replica group and of its event loop share state that only that event loop may access.
+ * <p>This package is large because the parts of a replica group and of its event loop share state that only that event
+ * loop may access.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft;

@@ -5,8 +5,8 @@
  *
  * <p>Only the apply thread may use the classes of this package, unless a comment says otherwise.
  *
- * <p>Large because watches, locks and transactions call each other while a command is applied, and they share the
- * package-private access to system entries.
+ * <p>This package is large because watches, locks and transactions call each other while a command is applied, and they
+ * share the package-private access to system entries.
  */
 @NullMarked
 package io.elastickv.embedded.internal.servicestate;

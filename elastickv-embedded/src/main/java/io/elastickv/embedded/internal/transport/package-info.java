@@ -8,7 +8,8 @@
  * <p>This package is the only package that imports {@code org.jgroups}. The transport does not depend on the higher
  * layers, and treats payloads as opaque bytes. docs/adr/0010 and 0011 explain the design.
  *
- * <p>Large because it isolates JGroups from the rest of the code, and its classes pass JGroups types to each other.
+ * <p>This package is large because it isolates JGroups from the rest of the code, and its classes pass JGroups types to
+ * each other.
  */
 @NullMarked
 package io.elastickv.embedded.internal.transport;

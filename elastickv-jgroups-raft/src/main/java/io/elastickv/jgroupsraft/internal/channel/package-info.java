@@ -10,7 +10,8 @@
  *   <li>the application's channel, up to its FORK protocol
  * </ul>
  *
- * <p>Large because the three kinds of stack share their protocols, addresses and frames, which stay package-private.
+ * <p>This package is large because the three kinds of stack share their protocols, addresses and frames, which stay
+ * package-private.
  */
 @NullMarked
 package io.elastickv.jgroupsraft.internal.channel;

@@ -1,7 +1,7 @@
 /**
  * The Redis command table, the command handlers and their help texts.
  *
- * <p>Large because each family of Redis commands has its own class.
+ * <p>This package is large because each family of Redis commands has its own class.
  */
 @NullMarked
 package io.elastickv.redis.internal.command;

@@ -35,9 +35,9 @@ final class SizeKeeper {
     private static final int WRITING_NODES = 8;
 
     /**
-     * Sets how often the map's entries are counted. A count is due after this node has written
-     * {@code maxEntries / COUNTS_PER_FILL} entries, or earlier. For example, with a maximum of 6,400 entries, a count
-     * is due after at most 100 writes.
+     * Sets how often the map's entries are counted. A count is due after this node has written {@code maxEntries /
+     * COUNTS_PER_FILL} entries, or earlier. For example, with a maximum of 6,400 entries, a count is due after at most
+     * 100 writes.
      *
      * <p>Counts are needed even while the map has room. Each count records the shards' versions in the
      * {@link WriteTimeline}, from which eviction later estimates the ages of entries.

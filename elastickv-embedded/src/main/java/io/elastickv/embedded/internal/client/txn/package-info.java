@@ -3,8 +3,8 @@
  * runs the application's code, whose reads and writes are collected in a draft (ADR 0047). A coordinator then commits
  * the draft (ADR 0031).
  *
- * <p>Large because the executor, the draft, the read set and the commit share mutable state that must stay
- * package-private.
+ * <p>This package is large because the executor, the draft, the read set and the commit share mutable state that must
+ * stay package-private.
  */
 @NullMarked
 package io.elastickv.embedded.internal.client.txn;

@@ -11,9 +11,7 @@ final class IdleLogDetector {
 
     private static final long INITIAL_PERIOD_NANOS = 10_000_000_000L;
 
-    /**
-     * The log counts as idle if the writes of one observation period amount to less than 1/32 of the log's size.
-     */
+    /** The log counts as idle if the writes of one observation period amount to less than 1/32 of the log's size. */
     private static final int IDLE_DIVISOR = 32;
 
     private final ReclaimDelay period = new ReclaimDelay(INITIAL_PERIOD_NANOS);

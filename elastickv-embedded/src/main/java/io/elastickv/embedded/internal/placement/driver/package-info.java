@@ -6,7 +6,8 @@
  * <p>The placement driver accesses the cluster through four interfaces: {@code CatalogStore}, {@code Observations},
  * {@code Actions} and {@code EventSink}.
  *
- * <p>Large because each kind of operation has a class for its steps, and only the driver may call those classes.
+ * <p>This package is large because each kind of operation has a class for its steps, and only the driver may call those
+ * classes.
  */
 @NullMarked
 package io.elastickv.embedded.internal.placement.driver;

@@ -16,9 +16,9 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * After a node has failed to take a new replica, the planner prefers other nodes for
-     * {@code DOUBTFUL_COOLDOWNS * failureMillis}. {@link PlanSettings.Cooldowns#failureMillis} is the wait between two
-     * attempts, so the planner has time to try the other nodes.
+     * After a node has failed to take a new replica, the planner prefers other nodes for {@code DOUBTFUL_COOLDOWNS *
+     * failureMillis}. {@link PlanSettings.Cooldowns#failureMillis} is the wait between two attempts, so the planner has
+     * time to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 

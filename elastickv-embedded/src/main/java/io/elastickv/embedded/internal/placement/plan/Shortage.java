@@ -17,8 +17,8 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>While a node takes part in spreading load (see {@link SpreadingNodes}), the planner may give the node more load even if
- * its CPU is busy. The node is expected to cope by processing requests in larger batches.
+ * <p>While a node takes part in spreading load (see {@link SpreadingNodes}), the planner may give the node more load
+ * even if its CPU is busy. The node is expected to cope by processing requests in larger batches.
  *
  * <p>Larger batches do not help a node that has a busy CPU but far less than the mean load. Other work must be using
  * that CPU, so the node does not count as having spare capacity.

@@ -101,7 +101,7 @@
  *   <li>Hot keys are detected with the Space-Saving algorithm (Metwally et al., 2005).
  * </ul>
  *
- * <p>Large because each rule has its own class, and all rules work on the tables of one planning pass.
+ * <p>This package is large because each rule has its own class, and all rules work on the tables of one planning pass.
  */
 @NullMarked
 package io.elastickv.embedded.internal.placement.plan;

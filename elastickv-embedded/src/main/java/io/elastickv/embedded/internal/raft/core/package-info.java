@@ -7,8 +7,8 @@
  * that dissertation as "Ongaro" with a section number. This package performs no I/O, reads no clock, starts no thread,
  * and uses only the random generator that the host passes in.
  *
- * <p>Large because each part of the protocol has its own class, and all these classes share state that code outside the
- * package must not modify.
+ * <p>This package is large because each part of the protocol has its own class, and all these classes share state that
+ * code outside the package must not modify.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft.core;

@@ -5,8 +5,8 @@
  * <p>{@link io.elastickv.embedded.internal.raft.log.NodeLog} is the entry point. {@code docs/formats.md} describes the
  * on-disk format.
  *
- * <p>Large because the writer, the reader and recovery share one format and one order of writes, which code outside the
- * package must not bypass.
+ * <p>This package is large because the writer, the reader and recovery share one format and one order of writes, which
+ * code outside the package must not bypass.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft.log;
