@@ -53,7 +53,8 @@ record BulkWrites(LongFunction<Bytes> keys, int count, int valueBytes) {
             throws InterruptedException {
         int perRequest = Math.max(1, BYTES_PER_REQUEST / (Workload.KEY_BYTES + valueBytes));
         for (int first = 0; first < count; first += KEYS_PER_PASS) {
-            // Each element has a slot in its upper half and an index in its lower half, so sorting groups the slots.
+            // Each element holds a key's slot in its upper 32 bits and the key's index in its lower 32 bits. Sorting
+            // the elements therefore groups the keys by slot.
             long[] bySlot = new long[Math.min(KEYS_PER_PASS, count - first)];
             for (int i = 0; i < bySlot.length; i++) {
                 bySlot[i] = ((long) KeySlot.of(storeKey.apply(keys.apply(first + i))) << 32) | (first + i);

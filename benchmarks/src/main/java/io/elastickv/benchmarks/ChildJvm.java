@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs a measurement in a new JVM, so that earlier measurements affect neither its memory nor its compiled code. The
- * whole heap of the new JVM is resident from the start, so any growth of its resident memory is off heap.
+ * Runs a measurement in a new JVM, so that earlier measurements affect neither the memory usage nor the compiled code.
+ *
+ * <p>The new JVM touches its whole heap at startup. Any later growth of the resident memory is therefore off-heap
+ * memory.
  */
 final class ChildJvm {
 

@@ -22,7 +22,8 @@ record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding)
         Bytes value = Workload.value(0, valueBytes);
         try (BenchmarkCluster one = BenchmarkCluster.start(measured, directory.resolve("measured"));
                 BenchmarkCluster other = BenchmarkCluster.start(baseline, directory.resolve("baseline"))) {
-            // The load saturates the nodes, so a cluster could split shards and end up with another layout.
+            // Automation is switched off because the load saturates the nodes. A saturated cluster could split shards,
+            // and the two clusters would then have different shards.
             one.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
             other.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
             Call put = (store, key) -> store.put(key, value);

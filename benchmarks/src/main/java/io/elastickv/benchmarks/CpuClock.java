@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,9 +22,14 @@ final class CpuClock {
     /** The largest error of the process's CPU time, whose user and system parts both advance in steps of 10 ms. */
     private static final long PROCESS_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private record ThreadTime(boolean compiler, long nanos) {}
+    /** The name of a thread, cut to 15 characters, and the CPU time that the thread has used. */
+    record ThreadTime(String name, long nanos) {
+        boolean compiler() {
+            return name.contains(" CompilerThre");
+        }
+    }
 
-    private final Map<Path, ThreadTime> threadsAtStart = threadTimes();
+    private final Map<Path, ThreadTime> threadsAtStart = threadTimes(THREADS);
     private final long processAtStart = ProcessUsage.cpuNanos();
 
     double elapsedMicros() {
@@ -33,7 +39,7 @@ final class CpuClock {
         }
         long compilers = 0;
         long others = 0;
-        for (Map.Entry<Path, ThreadTime> thread : threadTimes().entrySet()) {
+        for (Map.Entry<Path, ThreadTime> thread : threadTimes(THREADS).entrySet()) {
             long nanos = nanosSinceStart(thread);
             if (thread.getValue().compiler()) {
                 compilers += nanos;
@@ -41,7 +47,8 @@ final class CpuClock {
                 others += nanos;
             }
         }
-        // The sum over the threads is exact, but misses threads that have ended. The process's time includes them.
+        // The sum of the threads' CPU times is exact, but misses threads that have ended. The CPU time of the process
+        // is less exact, but includes the ended threads.
         return Math.max(others, process - compilers - PROCESS_ERROR_NANOS) / 1e3;
     }
 
@@ -53,9 +60,10 @@ final class CpuClock {
         long startNanos = System.nanoTime();
         CpuClock clock = new CpuClock();
         TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-        // Each thread is read once before and once after the sleep, so its two readings are this far apart.
+        // Each thread's CPU time is read once before and once after the sleep. The time between the two readings is
+        // therefore the sleep plus one pass over all threads.
         long elapsedNanos = System.nanoTime() - startNanos;
-        Map<Path, ThreadTime> atEnd = threadTimes();
+        Map<Path, ThreadTime> atEnd = threadTimes(THREADS);
         if (atEnd.isEmpty()) {
             return clock.elapsedMicros() * 1e5 / elapsedNanos;
         }
@@ -83,20 +91,20 @@ final class CpuClock {
     }
 
     /** Returns the CPU time of each running thread, or an empty map if the system does not report these times. */
-    private static Map<Path, ThreadTime> threadTimes() {
+    static Map<Path, ThreadTime> threadTimes(Path taskDirectory) {
         Map<Path, ThreadTime> times = new HashMap<>();
-        try (DirectoryStream<Path> threads = Files.newDirectoryStream(THREADS)) {
+        try (DirectoryStream<Path> threads = Files.newDirectoryStream(taskDirectory)) {
             for (Path thread : threads) {
                 try {
-                    boolean compiler = Files.readString(thread.resolve("comm")).contains(" CompilerThre");
+                    String name = Files.readString(thread.resolve("comm")).strip();
                     String nanos = Files.readString(thread.resolve("schedstat")).split(" ")[0];
-                    times.put(thread, new ThreadTime(compiler, Long.parseLong(nanos)));
+                    times.put(thread, new ThreadTime(name, Long.parseLong(nanos)));
                 } catch (IOException e) {
                     // The thread has ended, or the kernel keeps no scheduler statistics.
                 }
             }
-        } catch (IOException e) {
-            // This system is not Linux.
+        } catch (IOException | DirectoryIteratorException e) {
+            // This system is not Linux, or the process has exited.
         }
         return times;
     }

@@ -14,8 +14,9 @@ import java.util.Map;
  * saturated while the others are idle, as on separate machines. Requires root. Close this object only after the
  * processes have exited.
  *
- * <p>All groups have a high scheduling weight, so that other work on the machine does not keep a node from using its
- * quota. This process generates the load, so it gets a group with the same weight but without a limit.
+ * <p>All control groups have a high scheduling weight, so that other work on the machine does not keep a node from
+ * using its quota. The benchmark's own process, which generates the load, gets a control group with the same weight but
+ * without a quota.
  */
 final class CpuQuota implements AutoCloseable {
 
@@ -95,7 +96,10 @@ final class CpuQuota implements AutoCloseable {
         });
     }
 
-    /** Returns, for each process, the percentage of periods since the previous call in which it used up its quota. */
+    /**
+     * Returns, for each process, the percentage of quota periods in which the process used up its CPU quota. Only the
+     * periods since the previous call count.
+     */
     List<Long> takeSaturation(List<Long> pids) {
         List<Long> percentages = new ArrayList<>();
         forEachGroup(pids, group -> percentages.add(group.takeSaturationPercent()));

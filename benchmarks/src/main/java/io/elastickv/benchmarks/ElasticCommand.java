@@ -146,6 +146,12 @@ final class ElasticCommand implements Callable<Integer> {
     private HotShardRun.Keys keys = HotShardRun.Keys.BOTH;
 
     @Option(
+            names = "--keys-count",
+            paramLabel = "N",
+            description = "For hot-shard: the number of keys in the hot shard. Default: ${DEFAULT-VALUE}")
+    private int keysCount = ElasticSetup.KEYS;
+
+    @Option(
             names = "--dwell",
             paramLabel = "S",
             description = "For moving-hot-spot: the seconds after which the hot spot moves. Default: ${DEFAULT-VALUE}")
@@ -205,6 +211,7 @@ final class ElasticCommand implements Callable<Integer> {
                             + ": the period must be at most 1000 ms, and the quota must amount to at least 1 ms per "
                             + "period");
         }
+        requireAtLeast(1, "--keys-count", keysCount);
         requireAtLeast(1, "--dwell", dwell);
         requireAtLeast(1, "--duration", duration);
         requireAtLeast(1, "--baseline", baseline);
@@ -252,7 +259,7 @@ final class ElasticCommand implements Callable<Integer> {
             ElasticSetup setup =
                     new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
             long failed = switch (run) {
-                case HOT_SHARD -> new HotShardRun(setup, rate, most).run(directory, keys);
+                case HOT_SHARD -> new HotShardRun(setup, rate, most, keysCount).run(directory, keys);
                 case MOVING_HOT_SPOT ->
                     new MovingHotSpotRun(
                                     setup,

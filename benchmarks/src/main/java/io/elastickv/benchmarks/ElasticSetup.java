@@ -28,8 +28,9 @@ record ElasticSetup(
     /** The timeout of administrative requests. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Starts a cluster whose nodes are not limited by the quota yet. */
+    /** Starts the {@link SpeedProbe}, and a cluster whose nodes are not limited by the quota yet. */
     ElasticProcesses start(Path directory, int nodes) {
+        SpeedProbe.start();
         return new ElasticProcesses(directory, nodes, Map.of("spreadLoad", spreading.name()), quota::add);
     }
 

@@ -125,14 +125,26 @@ final class ElasticWatch {
         long before = loop.succeeded();
         long beganNanos = System.nanoTime();
         Thread.sleep(duration.toMillis());
+        long endedNanos = System.nanoTime();
         Phase phase = new Phase(
-                name, (loop.succeeded() - before) * 1e9 / (System.nanoTime() - beganNanos), loop.takeLatencyMicros());
+                name,
+                (loop.succeeded() - before) * 1e9 / (endedNanos - beganNanos),
+                loop.takeLatencyMicros(),
+                SpeedProbe.meanSpeed(beganNanos, endedNanos));
         System.out.println(phase);
         return phase;
     }
 
-    /** The throughput and latency of one phase of a benchmark. */
-    record Phase(String name, double perSecond, Histogram micros) {
+    /**
+     * The throughput and latency of one phase of a benchmark.
+     *
+     * @param speed the mean processor speed according to the {@link SpeedProbe}, or NaN if the speed was not measured
+     */
+    record Phase(String name, double perSecond, Histogram micros, double speed) {
+        Phase(String name, double perSecond, Histogram micros) {
+            this(name, perSecond, micros, Double.NaN);
+        }
+
         double millis(double percentile) {
             return micros.getValueAtPercentile(percentile) / 1e3;
         }

@@ -116,8 +116,9 @@ record FillRun(int count, int valueBytes) {
             System.out.printf(Locale.ROOT, "off heap: %.1f bytes per entry and replica%n", growth / entries);
             return;
         }
-        // Off-heap memory is the growth of resident memory minus the part of that growth that belongs to the heap. The
-        // heap's part is unknown, but lies between zero and the growth of the committed heap, so report a range.
+        // The off-heap memory is the growth of the resident memory minus the growth of the resident heap. The growth of
+        // the resident heap is unknown, but lies between zero and the growth of the committed heap. The result is
+        // therefore a range.
         long least = growth - Math.max(0, after.heapCommitted() - before.heapCommitted());
         System.out.printf(
                 Locale.ROOT,

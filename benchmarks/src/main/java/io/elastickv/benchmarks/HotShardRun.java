@@ -1,6 +1,5 @@
 package io.elastickv.benchmarks;
 
-import static io.elastickv.benchmarks.ElasticSetup.KEYS;
 import static io.elastickv.benchmarks.ElasticSetup.TIMEOUT;
 
 import io.elastickv.api.Automation;
@@ -30,7 +29,10 @@ final class HotShardRun {
     }
 
     private static final int PRINTED_STALLS = 10;
-    /** The loads change only once per second, and each query costs the leader of the catalog CPU time. */
+    /**
+     * The interval between queries of the nodes' loads. Shorter intervals would not help, because the loads change only
+     * once per second. Each query also costs CPU time on the node that leads the catalog (the cluster's metadata).
+     */
     private static final double LOAD_POLL_SECONDS = 0.5;
 
     private static final double GOAL = 1.3;
@@ -43,21 +45,23 @@ final class HotShardRun {
     private final ElasticSetup setup;
     private final int mostSeconds;
     private final double mostPerSecond;
+    private final int keysCount;
 
-    HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds) {
+    HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds, int keysCount) {
         this.setup = setup;
         this.mostPerSecond = mostPerSecond;
         this.mostSeconds = mostSeconds;
+        this.keysCount = keysCount;
     }
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory, Keys keys) throws InterruptedException {
         long failed = 0;
         if (keys != Keys.ZIPF) {
-            failed += run(directory.resolve("uniform"), "uniform", ElasticLoad.uniform(KEYS));
+            failed += run(directory.resolve("uniform"), "uniform", ElasticLoad.uniform(keysCount));
         }
         if (keys != Keys.UNIFORM) {
-            failed += run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(KEYS, 0.99));
+            failed += run(directory.resolve("zipf"), "zipf 0.99", ElasticLoad.zipf(keysCount, 0.99));
         }
         return failed;
     }
@@ -71,7 +75,7 @@ final class HotShardRun {
             admin.setAutomation(Automation.OFF, TIMEOUT);
             setup.warm(cluster);
             ShardInfo hot = view.shards().get(0);
-            Bytes[] keys = ElasticLoad.keysIn(hot::owns, KEYS);
+            Bytes[] keys = ElasticLoad.keysIn(hot::owns, keysCount);
             ElasticLoad load = new ElasticLoad(cluster.client(), keys, choice, 50);
             long failed = load.fill();
             setup.quota().limit(cluster.pids());
@@ -88,10 +92,13 @@ final class HotShardRun {
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
             TimelineRecorder recorder = new TimelineRecorder(view, loop);
+            NodeCpu cpu = new NodeCpu(cluster, loop);
             ElasticWatch.Phase before = watch.measure("before", window);
+            cpu.print("before");
             System.out.printf(Locale.ROOT, "hottest node before: %.2f of the mean%n", watch.hottest());
             admin.setAutomation(Automation.ALL, TIMEOUT);
             recorder.mark("automation on");
+            cpu = new NodeCpu(cluster, loop);
             ElasticWatch reaction = new ElasticWatch(view, loop);
             loop.takeLatencyMicros();
             load.takeStalls();
@@ -119,10 +126,13 @@ final class HotShardRun {
                 }
             }
             ElasticWatch.Phase during = new ElasticWatch.Phase("during", Double.NaN, loop.takeLatencyMicros());
+            cpu.print("during");
             printStalls(load.takeStalls());
             ElasticWatch.Phase after = reaction.measure("after", window);
             Thread.sleep(SETTLING.toMillis());
+            cpu = new NodeCpu(cluster, loop);
             ElasticWatch.Phase settled = reaction.measure("settled", window);
+            cpu.print("settled");
             setup.plot().accept(recorder.finish("All load on one shard of five nodes, " + name + " keys"));
             failed += loop.stopAndCountFailed();
             System.out.printf(
@@ -152,6 +162,12 @@ final class HotShardRun {
                     reaction.leaders(),
                     view.shards().size(),
                     reaction.operations().size());
+            System.out.printf(
+                    Locale.ROOT,
+                    "%s: processor speed %.2f times that before, %.2f once settled%n",
+                    name,
+                    after.speed() / before.speed(),
+                    settled.speed() / before.speed());
             OperationSummary summary = new OperationSummary(reaction.operations());
             System.out.printf(
                     "%s: by kind %s; %d on shards without load; %s%n",
@@ -161,6 +177,8 @@ final class HotShardRun {
                     summary.moves());
             reaction.printReasonsForInaction();
             summary.printEach();
+            // The move comes last, so that the operations printed above do not include it.
+            System.out.printf("%s: replica move without load %s%n", name, IdleMove.measure(cluster, hot));
             return failed;
         }
     }

@@ -15,9 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures a function that adds a job to a queue. Each call reads seven keys and writes five of them. All calls share
- * six keys, and the seventh key holds the new job. The job's key is derived from a counter of the queue, so the caller
- * cannot declare it. In a second variant, the caller chooses the job's key and declares all seven keys.
+ * Measures a server-side function that adds a job to a queue. Each call reads seven keys and writes five of them. All
+ * calls share six keys, and the seventh key holds the new job.
+ *
+ * <p>The function has two variants. In the first variant, the function derives the job's key from a counter of the
+ * queue, so the caller cannot declare that key in advance. In the second variant, the caller chooses the job's key and
+ * declares all seven keys.
  */
 record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private static final int CALLERS = 16;
@@ -35,8 +38,8 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
 
     /**
      * Compares the function on keys of one slot with plain puts to that slot, and returns the number of failures. The
-     * puts overwrite 1,000 keys in turn. One variant of the function does the same with its jobs, and the other variant
-     * lets the store grow with every call.
+     * puts overwrite 1,000 keys in turn. The function is measured twice: once overwriting 1,000 jobs in turn, and once
+     * adding a new job with every call.
      */
     long withinSlot() throws InterruptedException {
         System.out.println("A function over 7 keys of one slot, " + CALLERS + " callers");

@@ -7,6 +7,7 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.SlotRange;
+import io.elastickv.benchmarks.ElasticWatch.Phase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,12 +15,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Sends all load to a window of slots that jumps at regular intervals, in a cluster of five processes. The same
- * sequence of windows runs first with automation off and then with automation on.
+ * Measures how a cluster of five processes follows a moving hot spot. All load goes to one range of slots, called a
+ * window, and moves to another window at regular intervals. The same sequence of windows runs first with automatic
+ * rebalancing off and then with automatic rebalancing on.
  *
  * @param dwell how long the load stays in one window
  * @param baselineWindows the number of windows with automation off
@@ -29,6 +32,9 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
 
     /** The size of a window, which is also the size of each of the eight initial shards. */
     private static final int SLOTS = 2_048;
+
+    /** The number of initial windows with automation on in which the rebalancing code is not JIT-compiled yet. */
+    private static final int COLD_WINDOWS = 2;
 
     /**
      * Returns the slots of a window. Every window covers parts of two initial shards, and starts three or four initial
@@ -64,24 +70,26 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
             TimelineRecorder recorder = new TimelineRecorder(view, loop);
-            double[] off = new double[baselineWindows];
-            for (int i = 0; i < off.length; i++) {
+            List<Phase> offPhases = new ArrayList<>();
+            for (int i = 0; i < baselineWindows; i++) {
                 current.set(i);
                 recorder.mark(i == 0 ? "automation off" : "");
-                off[i] = measure(watch, "off", i);
+                offPhases.add(measure(watch, "off", i));
             }
             cluster.client().admin().setAutomation(Automation.ALL, TIMEOUT);
-            double[] on = new double[windows];
+            List<Phase> onPhases = new ArrayList<>();
             List<Integer> shards = new ArrayList<>();
-            for (int i = 0; i < on.length; i++) {
+            for (int i = 0; i < windows; i++) {
                 current.set(i);
                 recorder.mark(i == 0 ? "automation on" : "");
-                on[i] = measure(watch, "on", i);
+                onPhases.add(measure(watch, "on", i));
                 shards.add(view.shards().size());
             }
             Timeline timeline = recorder.finish("A hot spot that moves every " + dwell.toSeconds() + " s, five nodes");
             setup.plot().accept(timeline);
             failed += loop.stopAndCountFailed();
+            double[] off = each(offPhases, Phase::perSecond);
+            double[] on = each(onPhases, Phase::perSecond);
             OperationSummary summary = new OperationSummary(timeline.operations());
             System.out.printf(
                     Locale.ROOT,
@@ -98,23 +106,56 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
                     timeline.operations().size(),
                     summary.byKind(),
                     summary.moves());
+            double[] speedOff = each(offPhases, Phase::speed);
+            double[] speedOn = each(onPhases, Phase::speed);
+            System.out.printf(
+                    Locale.ROOT,
+                    "moving hot spot: processor speed %.2f times that with automation off; in each window %s%n",
+                    mean(speedOn) / mean(speedOff),
+                    ratios(speedOn, speedOff));
+            ToDoubleFunction<Phase> longestMillis = phase -> phase.micros().getMaxValue() / 1e3;
+            System.out.println("moving hot spot: median longest operation "
+                    + compareLongest(each(onPhases, longestMillis), each(offPhases, longestMillis)));
             watch.printReasonsForInaction();
             summary.printEach();
             return failed;
         }
     }
 
-    private double measure(ElasticWatch watch, String automation, int index) throws InterruptedException {
+    private Phase measure(ElasticWatch watch, String automation, int index) throws InterruptedException {
         SlotRange slots = window(index);
-        return watch.measure(automation + ", slots " + slots.first() + "-" + slots.last(), dwell)
-                .perSecond();
+        return watch.measure(automation + ", slots " + slots.first() + "-" + slots.last(), dwell);
     }
 
-    /** Compares each window with the same window of the baseline, or with the mean of a baseline that is too short. */
+    /**
+     * Formats each window's throughput with automation on as a multiple of the same window's throughput with automation
+     * off. If a window did not run with automation off, the mean of {@code off} is used instead.
+     */
     static String ratios(double[] on, double[] off) {
         return IntStream.range(0, on.length)
                 .mapToObj(i -> String.format(Locale.ROOT, "%.2f", on[i] / (i < off.length ? off[i] : mean(off))))
                 .collect(Collectors.joining(", ", "[", "]"));
+    }
+
+    /** Compares the medians of the windows' longest operations, omitting the cold windows with automation on. */
+    static String compareLongest(double[] onMillis, double[] offMillis) {
+        if (onMillis.length <= COLD_WINDOWS) {
+            return "not measured, because it needs more than " + COLD_WINDOWS + " windows with automation on";
+        }
+        Samples on = new Samples();
+        Samples off = new Samples();
+        Arrays.stream(onMillis).skip(COLD_WINDOWS).forEach(on::add);
+        Arrays.stream(offMillis).forEach(off::add);
+        return String.format(
+                Locale.ROOT,
+                "%.2f times that with automation off (%.1f ms and %.1f ms)",
+                on.median() / off.median(),
+                on.median(),
+                off.median());
+    }
+
+    private static double[] each(List<Phase> phases, ToDoubleFunction<Phase> figure) {
+        return phases.stream().mapToDouble(figure).toArray();
     }
 
     private static double mean(double[] values) {

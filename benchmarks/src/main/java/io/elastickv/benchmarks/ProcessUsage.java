@@ -34,8 +34,9 @@ final class ProcessUsage {
     }
 
     /**
-     * Returns the native memory that earlier work has freed to the operating system. A later measurement would
-     * otherwise reuse that memory without growing. Does nothing if the JVM lacks the diagnostic command.
+     * Releases unused native memory to the operating system. Without this step, a later measurement could reuse memory
+     * that earlier work has freed, and the resident memory would not grow. Does nothing if the JVM lacks the diagnostic
+     * command.
      */
     static void trimNativeHeap() {
         try {

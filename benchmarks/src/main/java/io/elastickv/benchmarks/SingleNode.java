@@ -30,7 +30,10 @@ final class SingleNode implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /** The node looks for checkpoints that are due every 100 ms, so this is long enough for one to start. */
+    /**
+     * The time without checkpoint activity after which no further checkpoint is expected. The node checks every 100 ms
+     * whether a checkpoint is due, so a due checkpoint starts within this time.
+     */
     private static final long QUIET_MILLIS = 300;
 
     private final Elastickv builder;
@@ -85,9 +88,11 @@ final class SingleNode implements AutoCloseable {
     }
 
     /**
-     * Writes a checkpoint of every shard and returns their total size in bytes. The public API cannot request a
-     * checkpoint, so this method calls the replicas directly. Each checkpoint has its own thread, so that the pauses
-     * that throttle the writing overlap.
+     * Writes a checkpoint of every shard and returns the total size of the checkpoints in bytes. The public API cannot
+     * request a checkpoint, so this method calls the replicas directly.
+     *
+     * <p>A replica throttles a checkpoint by pausing between writes. Each checkpoint runs on its own thread, so that
+     * the pauses of different checkpoints overlap.
      */
     long checkpoint() {
         List<CompletableFuture<Long>> sizes = new ArrayList<>();

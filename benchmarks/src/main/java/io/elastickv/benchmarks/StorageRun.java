@@ -38,7 +38,8 @@ final class StorageRun {
     private static final int MAX_EXPIRING_KEYS = 10_000;
 
     /**
-     * The rows that process the whole store take long, so they get fewer rounds. The number is the same for all sizes.
+     * The maximum number of rounds for measurements that process the whole store, which take a long time. The number is
+     * the same for all store sizes.
      */
     private static final int MAX_BULK_ROUNDS = 3;
 
@@ -125,7 +126,7 @@ final class StorageRun {
         ProcessUsage.Memory empty = ProcessUsage.Memory.now();
         fill.putInto(node.store());
         expect("the size after the fill", entries, node.store().size());
-        // Tables that are being enlarged hold their old memory for a moment.
+        // A hash table that is growing keeps its old memory for a moment.
         TimeUnit.NANOSECONDS.sleep(window.multipliedBy(3).toNanos());
         record(StorageRow.MEMORY, ProcessUsage.Memory.now().growth(empty, engine) / entries);
     }
@@ -133,7 +134,7 @@ final class StorageRun {
     private void measureFiles(SingleNode node, Path backup) throws IOException, InterruptedException {
         int bulkRounds = Math.min(rounds, MAX_BULK_ROUNDS);
         if (wants(StorageRow.CHECKPOINT, StorageRow.CHECKPOINT_SIZE, StorageRow.DISK, StorageRow.RESTART)) {
-            // A shard keeps two checkpoints, and drops its log only when it has both.
+            // A shard keeps two checkpoints, and deletes old log entries only after both checkpoints exist.
             for (int round = 0; round < Math.max(2, bulkRounds); round++) {
                 measureCheckpoint(node);
             }
@@ -238,7 +239,10 @@ final class StorageRun {
         }
     }
 
-    /** Runs one round of each row in turn, which gives the JIT compiler time between the rounds of a row. */
+    /**
+     * Runs the measurements in rotation, one round of each at a time. The JIT compiler thus has time to work between
+     * two rounds of the same measurement.
+     */
     private void alternate(Map<StorageRow, Round> measurements) throws IOException, InterruptedException {
         for (int round = 0; round < rounds; round++) {
             for (Map.Entry<StorageRow, Round> row : new EnumMap<>(measurements).entrySet()) {

@@ -36,9 +36,9 @@ record Timeline(String title, Instant start, List<Sample> samples, List<Operatio
     }
 
     /**
-     * Slides a window of {@code width} seconds forward from {@code from} in steps of one second. Returns the seconds
-     * from {@code from} to the end of the first window whose throughput reaches {@code goal}, if there is such a
-     * window.
+     * Returns how many seconds after {@code from} the throughput first reaches {@code goal}, or an empty result if it
+     * never does. The throughput is averaged over a window of {@code width} seconds, which moves forward in steps of
+     * one second. The result refers to the end of the window.
      */
     OptionalInt secondsUntil(double goal, double from, int width) {
         for (int end = width; from + end <= seconds(); end++) {

@@ -49,7 +49,7 @@ final class TimelinePlot {
     }
 
     private final StringBuilder body = new StringBuilder();
-    /** The top of the part of the image that is still empty. */
+    /** The y coordinate at which the next element is drawn. The image is still empty below this coordinate. */
     private double y;
 
     private double pixelsPerSecond;
@@ -72,7 +72,10 @@ final class TimelinePlot {
                 plot.body);
     }
 
-    /** Returns the smallest step of the form 1, 2 or 5 times a power of ten that covers a range in so many steps. */
+    /**
+     * Returns the smallest distance between axis ticks that covers {@code range} in at most {@code mostSteps} steps.
+     * The distance is 1, 2 or 5 times a power of ten.
+     */
     static int tickStep(double range, int mostSteps) {
         for (int power = 1; ; power *= 10) {
             for (int factor : new int[] {1, 2, 5}) {

@@ -8,7 +8,9 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Compares workloads by running them alternately, so that other activity on the machine affects them equally. */
+/**
+ * Compares workloads by running them alternately, so that other activity on the machine affects all workloads equally.
+ */
 final class Turns {
     /** A workload and its results. */
     static final class Series {
@@ -106,8 +108,8 @@ final class Turns {
     }
 
     /**
-     * Runs each workload once per round, and prints its operations per second and its failures. The caller decides
-     * which failures count, so they are not added to {@link #failed}.
+     * Runs each workload once per round, and prints each workload's operations per second and failures. The failures
+     * are not added to {@link #failed}, because the caller decides which failures count.
      */
     void measure(List<Series> workloads) throws InterruptedException {
         warmUp(workloads);

@@ -27,6 +27,7 @@ class BenchmarkMainTest {
         "elastic hot-shard --rate 0,--rate 0.0: must be positive",
         "elastic hot-shard --warm -1,--warm -1: must not be negative",
         "elastic hot-shard --keys frob,'frob' is not a valid choice",
+        "elastic hot-shard --keys-count 0,--keys-count 0: must be at least 1",
         "elastic moving-hot-spot --dwell 0,--dwell 0: must be at least 1",
         "elastic speedup --sizes 0,--sizes 0: must be at least 1",
         "elastic split --plot a.svg,can be plotted",

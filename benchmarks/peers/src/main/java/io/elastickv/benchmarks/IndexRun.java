@@ -41,7 +41,10 @@ final class IndexRun {
         this.oneSlot = oneSlot;
     }
 
-    /** The arguments are the candidate, the number of slots, the number of keys and the seconds for inserting them. */
+    /**
+     * Runs the measurement. The arguments are the name of the index, the number of slots, the number of keys and the
+     * seconds allowed for inserting the keys.
+     */
     public static void main(String[] args) {
         IndexRun run = new IndexRun(Candidate.valueOf(args[0]).create(), Integer.parseInt(args[1]) == 1);
         ChildJvm.serve(args, directory -> run.run(Integer.parseInt(args[2]), Integer.parseInt(args[3])));
@@ -78,7 +81,10 @@ final class IndexRun {
         return figures;
     }
 
-    /** Returns the CPU microseconds, in the cheapest round, of a query that starts at a random key of the index. */
+    /**
+     * Measures a query that starts at a random key of the index. Returns the CPU microseconds per query in the fastest
+     * of several rounds.
+     */
     private double query(ToLongFunction<byte[]> foundKeys) {
         double cheapest = Double.MAX_VALUE;
         for (int round = 0; round < QUERY_ROUNDS; round++) {
