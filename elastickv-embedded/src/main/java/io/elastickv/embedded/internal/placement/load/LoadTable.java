@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.placement.plan.MemoryView;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.ShardLoad;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -119,7 +120,9 @@ public final class LoadTable {
     public synchronized Loads loads(long nowMillis) {
         Map<Integer, ShardLoad> loads = new HashMap<>();
         Map<Integer, Trends.Trend> trendByShard = new HashMap<>();
-        for (ShardLoadStats shard : shards(nowMillis).values()) {
+        Collection<ShardLoadStats> all = shards(nowMillis).values();
+        ApplyCosts applyCosts = new ApplyCosts(all);
+        for (ShardLoadStats shard : all) {
             trendByShard.put(shard.shard(), trends.of(shard.shard(), shard.opsPerSecond()));
             loads.put(
                     shard.shard(),
@@ -128,7 +131,7 @@ public final class LoadTable {
                             shard.steadyOpsPerSecond() + departed.steadyReads(shard.shard(), nowMillis),
                             shard.writesPerSecond(),
                             shard.bytesPerSecond(),
-                            shard.applyNanosPerSecond(),
+                            applyCosts.nanosPerSecond(shard),
                             shard.slots(),
                             shard.hotKeys(),
                             coldSince(shard, nowMillis)));
