@@ -62,6 +62,9 @@ final class SpreadRule {
      */
     private final BitSet underloaded = new BitSet();
 
+    /** The saturated nodes that give up load only because an earlier pass has begun to spread their load. */
+    private final BitSet finishing = new BitSet();
+
     private SpreadRule(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
         this.planning = planning;
         this.nodes = planning.nodes;
@@ -105,6 +108,7 @@ final class SpreadRule {
         }
         for (int n = 0; n < nodes.size; n++) {
             boolean continues = planning.spreading.involves(n) && planning.shortage.isSaturated(n);
+            finishing.set(n, continues && nodes.load[n] <= balance.start() * mean);
             overloaded.set(n, nodes.load[n] > (continues ? balance.stop() : balance.start()) * mean);
             sources.set(n, nodes.isUp(n) && (overloaded.get(n) || !underloaded.isEmpty()));
         }
@@ -204,11 +208,14 @@ final class SpreadRule {
         double load = shift.load(shards);
         double after = nodes.load[shift.to()] + load;
         boolean overshoots = after > balance.stop() * mean;
-        boolean wanted = isOverloaded(shift.from())
+        // A move keeps saturated nodes busy for seconds, so the last moves need an additional margin. Without the
+        // margin, measurement noise would keep small shards moving among nodes whose loads are already almost even.
+        double margin = shift.copiesData(shards) && finishing.get(shift.from()) ? balance.gain() * mean : 0;
+        boolean wanted = (isOverloaded(shift.from()) && nodes.load[shift.from()] > balance.stop() * mean + margin)
                 || (underloaded.get(shift.to())
                         && nodes.load[shift.to()] < mean / balance.stop()
                         && nodes.load[shift.from()] - load >= mean / balance.stop());
-        if (!wanted || after > nodes.load[shift.from()] - balance.gain() * mean) {
+        if (!wanted || after > nodes.load[shift.from()] - balance.gain() * mean - margin) {
             return 0;
         }
         return shift.worth(nodes, shards) * (overshoots ? OVERSHOOT_WEIGHT : 1);

@@ -222,6 +222,22 @@ final class SpreadingLimitsTest {
         assertThat(planned(Rule.COUNT_BALANCE)).isNotEmpty();
     }
 
+    @Test
+    void spreadingEndsWithoutMovesForASmallGain() {
+        settings = settings.withReplicationFactor(1);
+        use.putAll(Map.of("a", 1.0, "b", 1.0, "c", 1.0));
+        spreading.add(new CatalogView.Spreading(new Operation.MoveReplica(1, 1, "b", "a"), NOW - 3_000));
+        shard(0, 9_200, "a");
+        shard(1, 2_000, "a");
+        shard(2, 8_600, "b");
+        shard(3, 10_200, "c");
+        assertThat(planned(Rule.LOAD_BALANCE)).isEmpty();
+
+        report(0, 9_700, 10);
+        report(2, 8_100, 10);
+        assertThat(planned(Rule.LOAD_BALANCE)).containsExactly(new Operation.MoveReplica(1, 1, "a", "b"));
+    }
+
     /** Creates the given number of shards. The first three shards get almost all of the load. */
     private void leaveShardsBehind(int count) {
         shard(0, 10_000, "a", "b", "c");
