@@ -40,8 +40,9 @@ public final class Batch {
     }
 
     /**
-     * One of the kinds of batch steps that the first release of Elastickv had. This set of kinds is closed, so that an
-     * exhaustive {@code switch} over {@code Step} keeps compiling. Newer kinds of steps implement only {@link Action}.
+     * A batch step of a kind that already existed in the first release of Elastickv. Newer kinds of steps implement
+     * {@link Action} instead. Adding them to this sealed interface would break applications that have an exhaustive
+     * {@code switch} over {@code Step}.
      */
     public sealed interface Step extends Action {
         @Override

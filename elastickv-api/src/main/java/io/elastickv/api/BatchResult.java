@@ -20,9 +20,9 @@ import java.util.List;
  */
 public record BatchResult(boolean applied, List<WriteResult> results) {
     /**
-     * A special empty list that means "the batch required a lock that is no longer held". {@link #fenceLost} recognizes
-     * this list with {@code ==}. A boolean component would be simpler, but adding a component to this published record
-     * would break existing programs.
+     * Marks the result of a batch that failed because a required lock was no longer held. {@link #fenceLost} checks
+     * whether {@code results} is this particular empty list. A boolean field would be simpler, but adding a component
+     * to this public record would break existing programs.
      */
     private static final List<WriteResult> FENCE_LOST = Collections.unmodifiableList(new ArrayList<>());
 

@@ -174,10 +174,9 @@ public interface ClusterAdmin {
      *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException in any of these cases: (1) {@code lostNodes} names a node that is not a cluster
-     *     member; (2) {@code lostNodes} names all members; (3) a named node is evidently not lost. A node is evidently
-     *     not lost if it still has its data and is connected to the local node or to a member outside
-     *     {@code lostNodes}.
+     * @throws InvalidRequestException if {@code lostNodes} names all cluster members, or names a node that is not a
+     *     member. Also thrown if a named node is not really lost: the node still has its data, and the local node or a
+     *     surviving member is connected to it.
      * @throws UnavailableException if the timeout expired first. Every member that is not in {@code lostNodes} must
      *     finish starting and answer within the timeout. The shards must also elect their leaders within the timeout.
      */

@@ -150,10 +150,9 @@ public interface ClusterView {
      *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards, each with its most up-to-date surviving replica
-     * @throws InvalidRequestException in any of these cases: (1) {@code lostNodes} names a node that is not a cluster
-     *     member; (2) {@code lostNodes} names all members; (3) a named node is evidently not lost. A node is evidently
-     *     not lost if it still has its data and is connected to the local node or to a member outside
-     *     {@code lostNodes}.
+     * @throws InvalidRequestException if {@code lostNodes} names all cluster members, or names a node that is not a
+     *     member. Also thrown if a named node is not really lost: the node still has its data, and the local node or a
+     *     surviving member is connected to it.
      * @throws UnavailableException if a member that is not in {@code lostNodes} is silent or still starting when the
      *     timeout expires. That member may still have the data, so this method cannot tell which shards have lost their
      *     majority.
@@ -399,10 +398,9 @@ public interface ClusterView {
      *     restarted with an empty data directory.
      * @param timeout the maximum time to wait
      * @return the affected shards and the data that each may have lost
-     * @throws InvalidRequestException in any of these cases: (1) {@code lostNodes} names a node that is not a cluster
-     *     member; (2) {@code lostNodes} names all members; (3) a named node is evidently not lost. A node is evidently
-     *     not lost if it still has its data and is connected to the local node or to a member outside
-     *     {@code lostNodes}.
+     * @throws InvalidRequestException if {@code lostNodes} names all cluster members, or names a node that is not a
+     *     member. Also thrown if a named node is not really lost: the node still has its data, and the local node or a
+     *     surviving member is connected to it.
      * @throws UnavailableException if the timeout expired first. Every member that is not in {@code lostNodes} must
      *     finish starting and answer within the timeout. The shards must also elect their leaders within the timeout.
      * @deprecated Use {@link ClusterAdmin#goOnWithout} instead.

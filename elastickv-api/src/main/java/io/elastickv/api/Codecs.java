@@ -29,9 +29,8 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec that {@link #jsonKey} uses for keys. The new codec may encode a key differently from
-         * {@link #codec}. That is safe, because keys that were stored before {@code jsonKey} existed are looked up only
-         * with {@code codec}.
+         * Creates the JSON codec behind {@link #jsonKey}. This codec may produce different bytes than {@link #codec}.
+         * Existing maps are not affected, because they keep using {@code codec} for their keys.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys
@@ -117,9 +116,9 @@ public final class Codecs {
     /**
      * Returns a key codec under which the whole key determines the slot, even if the encoded key contains braces.
      *
-     * <p>Normally, only the text in a key's first pair of braces, the {@linkplain KeySlot hash tag}, determines the
-     * slot. If that first pair is empty, the whole key counts instead. The returned codec therefore writes <code>{}
-     * </code> in front of the bytes of {@code codec}.
+     * <p>The returned codec puts an empty pair of braces in front of the bytes of {@code codec}. Normally, the text in
+     * a key's first pair of braces (the {@linkplain KeySlot hash tag}) determines the slot. If the first pair is empty,
+     * the whole key determines the slot instead.
      *
      * <p>Because of the <code>{}</code> prefix, keys that were written with {@code codec} alone cannot be found with
      * the returned codec. The returned codec {@linkplain Codec#preservesOrder preserves order} if {@code codec} does.

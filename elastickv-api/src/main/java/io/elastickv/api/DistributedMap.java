@@ -211,9 +211,8 @@ public interface DistributedMap<K, V> {
      * times. If another operation changes the entry before the function's result is stored, the function runs again.
      * Only one result is stored, and only once.
      *
-     * <p>Concurrent {@code compute} calls for one key could keep forcing each other to run again. To prevent that, the
-     * node reacts to the first conflict on a key. The node then queues its {@code compute} calls for that key and runs
-     * one call at a time.
+     * <p>After the first conflict on a key, the node queues its {@code compute} calls for that key and runs one call at
+     * a time. Without the queue, concurrent calls could keep forcing each other to run again.
      *
      * @param key the key to update
      * @param function a function that computes the new value from the key and the current value. The current value is

@@ -27,13 +27,13 @@ import java.util.concurrent.CompletableFuture;
  * run the function. Concurrent calls on the same key do not conflict: the calls are queued, and their changes are
  * replicated together.
  *
- * <p>If the node that runs a function call fails, the call is repeated on another node. The first attempt may already
- * have taken effect. In that case, the caller receives the result of the first attempt, provided that two size limits
- * are met:
+ * <p>If a node fails while running a function, the call is repeated on another node. If the first attempt had already
+ * taken effect, the caller receives the stored result of that attempt. However, a result is stored only within two size
+ * limits:
  *
  * <ul>
  *   <li>The result has at most 16 KiB.
- *   <li>If the calling node has several concurrent calls on the same key, their results have at most 64 KiB in total.
+ *   <li>All results of one node's concurrent calls on the same key have at most 64 KiB in total.
  * </ul>
  */
 public interface Functions {

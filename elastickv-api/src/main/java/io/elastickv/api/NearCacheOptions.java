@@ -68,9 +68,9 @@ public final class NearCacheOptions {
      * plus the length of the encoded value, plus 200 bytes of overhead. The decoded objects may occupy more memory than
      * this size.
      *
-     * <p>The limit on entries and the limit on bytes both apply. To enforce both limits, the cache counts each entry as
-     * at least {@code maxBytes / maxEntries} bytes. A cache with both small and large entries may therefore start to
-     * evict before reaching either limit. Nothing is evicted while the cache is below half of both limits.
+     * <p>The limits on entries and on bytes both apply. To enforce both, the cache rounds the size of a small entry up
+     * to {@code maxBytes / maxEntries}. Because of this rounding, a cache with a mix of small and large entries may
+     * evict before it reaches either limit. Nothing is evicted while the cache is below half of both limits.
      *
      * @param bytes the maximum size in bytes, or {@link Long#MAX_VALUE} for no limit
      * @return the new options

@@ -41,18 +41,17 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * Returns whether the node has all the data of the shards that are assigned to the node. If the result is true,
      * those shards would lose no data even if all their other replicas were lost.
      *
-     * <p>This method is suitable for a readiness probe, because the failure of another node does not by itself make
-     * this node unready. A node checks its own readiness by asking the leader of each shard. If a shard currently has
-     * no leader, the node reuses the previous result for that shard.
+     * <p>This method is suitable for a readiness probe, because a node does not become unready just because another
+     * node has failed. A node that checks itself asks each shard's leader whether the node has caught up. While a shard
+     * has no leader, the node keeps using the last answer for that shard.
      *
      * <p>A node that checks its own readiness also reports "not ready" if all its requests would fail. There are two
      * such cases:
      *
      * <ul>
      *   <li>The node has stopped serving requests because of a failure.
-     *   <li>The node is cut off from the cluster, which means that two conditions hold. The node cannot reach any of
-     *       the cluster's initial members. In addition, there is no shard in which the node can reach a majority of the
-     *       replicas.
+     *   <li>The node is cut off from the cluster. It cannot reach any of the cluster's initial members, and it cannot
+     *       reach a majority of the replicas in any shard.
      * </ul>
      *
      * @return {@code true} if {@link #missing()} is empty

@@ -16,14 +16,14 @@ import java.util.Objects;
  * <ul>
  *   <li>If utilisation stays above {@code targetUtilisation} for the duration {@code addAfter}, the cluster requests
  *       more nodes. The cluster asks for enough nodes to bring utilisation down to the target.
- *   <li>If fewer nodes would have been enough for the whole duration {@code removeAfter}, the cluster removes the
- *       surplus nodes by draining them. Enough nodes remain to keep utilisation at or below {@link #SLACK} times the
- *       target. Without this margin, the cluster might need a new node right after removing a node.
+ *   <li>If the cluster has had more nodes than it needs for the duration {@code removeAfter}, it drains and removes the
+ *       surplus nodes. It keeps a margin, so that it does not need a new node right afterwards: utilisation must stay
+ *       at or below 85 % ({@link #SLACK}) of the target.
  *   <li>If there are fewer than {@code minNodes} nodes, the cluster requests the missing nodes without waiting for the
  *       duration {@code addAfter}.
- *   <li>The cluster ignores the load while any node is joining, being drained or unreachable. The cluster also ignores
- *       the load during the {@code cooldown} after the set of nodes has changed. If a running drain would leave fewer
- *       than {@code minNodes} nodes, the cluster requests a new node without waiting for the drain to end.
+ *   <li>The cluster does not scale by load while any node is joining, being drained or unreachable, or during the
+ *       {@code cooldown} after the set of nodes has changed. However, if a running drain would leave fewer than
+ *       {@code minNodes} nodes, the cluster requests a new node at once.
  * </ul>
  *
  * @param operationsPerNode the number of operations per second that one node can handle, measured with the

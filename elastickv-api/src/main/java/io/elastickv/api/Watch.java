@@ -159,8 +159,8 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      *
      * @param listener receives the events
      * @return the registration, which ends the subscription when it is closed
-     * @throws ElastickvException if the watch could not be registered in the cluster because the node has stopped or
-     *     the calling thread was interrupted. Only a call that waits for the registration throws this exception.
+     * @throws ElastickvException if the node has stopped or the thread is interrupted while this method waits for the
+     *     cluster to register the watch
      */
     Registration listen(Consumer<? super Change<K, V>> listener);
 

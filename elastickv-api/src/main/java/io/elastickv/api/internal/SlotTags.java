@@ -13,7 +13,10 @@ public final class SlotTags {
 
     private SlotTags() {}
 
-    /** Returns a hash tag for the slot of {@code storeKey}, followed by a digest of {@code storeKey}. */
+    /**
+     * Returns a short key in the same slot as {@code storeKey}. The key consists of a hash tag that selects the slot,
+     * followed by a digest of {@code storeKey}.
+     */
     public static String companionOf(Bytes storeKey) {
         return "{" + TAGS[KeySlot.of(storeKey)] + "}" + UUID.nameUUIDFromBytes(storeKey.toByteArray());
     }
