@@ -45,8 +45,9 @@ final class BackupBetweenEnginesIT {
             change(builtIn.node(0), "built-in");
             builtIn.node(0).backups().exportTo(first, PATIENCE);
         }
-        // Fencing tokens are derived from the clock, and each new cluster in this test has a clock that is further
-        // behind. The tokens can therefore keep rising only if the backup carries them over.
+        // Give each new cluster a clock that is behind the clock of the previous cluster. Fencing tokens are derived
+        // from the clock, so a new cluster would by itself issue lower tokens. If the tokens still rise, the backup
+        // must have carried them over.
         try (LocalCluster jgroups = behind(JGroupsTestEngine.cluster(), 1)) {
             int follower = (jgroups.awaitLeaderOf(0) + 1) % 3;
             jgroups.node(follower).backups().importFrom(first, ImportMode.INTO_EMPTY, PATIENCE);

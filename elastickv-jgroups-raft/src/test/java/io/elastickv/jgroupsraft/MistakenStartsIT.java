@@ -42,8 +42,8 @@ class MistakenStartsIT {
     }
 
     /**
-     * Returns an engine whose only founding member is {@code name}. A founding member listens for other nodes for a
-     * while before it founds a cluster. This engine has a stopped clock, so the member keeps listening until
+     * Returns an engine whose only founding member is {@code name}, and whose clock is stopped. Before a node founds a
+     * cluster, the node waits a while for other nodes to appear. With the stopped clock, this wait lasts until
      * {@link #assertDoesNotFound} advances the clock.
      */
     private JGroupsRaft listeningFounder(String name) {

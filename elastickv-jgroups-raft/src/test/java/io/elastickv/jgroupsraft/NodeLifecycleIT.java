@@ -101,8 +101,8 @@ class NodeLifecycleIT {
             }
             nodes.stop("a");
 
-            // A founding member listens for an existing cluster for only one second. Stop its clock, so that it cannot
-            // found a new cluster just because the test machine stalls.
+            // Stop the clock of "a", so that "a" waits indefinitely for the existing cluster. Normally, a founding
+            // member waits only one second. If the test machine stalled for that second, "a" would found a new cluster.
             ElastickvNode a = nodes.start(nodes.builder("a", "a")
                     .replication(JGroupsRaft.members("a").foundingClock(() -> 0))
                     .dataDirectory(directory.resolve("empty")));
@@ -173,8 +173,9 @@ class NodeLifecycleIT {
             long term = leader.raft().status().term();
 
             nodes.stop("a");
-            // The stopped node knows of a newer term. The next election must therefore have begun while the node was
-            // still running, which shows that the node handed over its leadership.
+            // Check that "a" handed over its leadership before it stopped. A hand-over starts the next election while
+            // "a" is still running, so "a" sees the new term. Without a hand-over, "a" would have stopped in the old
+            // term.
             assertThat(leader.raft().status().term()).isGreaterThan(term);
             assertThat(nodes.get("b").store().get(KEY)).isPresent();
         }

@@ -29,8 +29,8 @@ final class ReplicationPathIT {
 
     @BeforeAll
     static void startCluster() {
-        // Do not select a replication engine here. Like the tests that this module shares with the default engine, this
-        // test must get jgroups-raft without asking for it.
+        // Do not select a replication engine here. This test also checks that LocalCluster uses jgroups-raft by default
+        // in this module. The tests that are shared with the built-in engine rely on that default.
         cluster = LocalCluster.builder()
                 .storage(StorageEngine.OFF_HEAP)
                 .requestTimeout(PATIENCE)

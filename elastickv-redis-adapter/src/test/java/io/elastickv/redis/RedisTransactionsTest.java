@@ -254,9 +254,9 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // The small transaction is sent as one batch, which is one store operation. The large transaction takes
-                // two operations: a read and a commit. The read serves only to move the work off the connection's event
-                // loop, to the thread that delivers the store's results.
+                // The small transaction needs one store operation, a batch. The large transaction needs two, a read and
+                // a commit. It does not need the data that it reads. The read only lets the commands run on the thread
+                // that delivers the store's results, instead of on the connection's event loop.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }

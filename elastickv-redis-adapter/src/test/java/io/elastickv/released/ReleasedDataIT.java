@@ -61,8 +61,8 @@ class ReleasedDataIT {
             }
             assertThat(nodes.get(0).cluster().shards()).hasSize(3);
             nodes.get(1).store().put(Bytes.utf8("new"), Bytes.utf8("1"));
-            // All members now run the new release, so the data directory is upgraded to a format that the first release
-            // rejects.
+            // Wait until the data directory has been upgraded to the new format. The first release cannot open that
+            // format, so the upgrade happens only now that all members run the new release.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .until(() ->

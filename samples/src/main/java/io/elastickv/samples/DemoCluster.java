@@ -121,9 +121,9 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // awaitReady throws before its timeout only if the node has failed, and a failed node never becomes
-                // ready. The check of "failure" above misses a node that failed before the failure listener was
-                // subscribed.
+                // The node may have failed before the failure listener was subscribed, in which case "failure" is not
+                // set. Detect that case by the elapsed time: awaitReady throws before its timeout only if the node has
+                // failed. A failed node never becomes ready, so stop waiting.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -146,8 +146,9 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // startNode synchronizes on this object too, so this block waits for a node that is still starting. startNode
-        // closes that node itself, because "resources" is already closed. No further node can start afterwards.
+        // Take the lock to wait for a running call of startNode, so that no directory is removed under a starting node.
+        // That node needs no closing here: startNode adds the node to the closed "resources", which closes it at once.
+        // No further node can start afterwards.
         synchronized (this) {
             temporaryFiles.close();
         }

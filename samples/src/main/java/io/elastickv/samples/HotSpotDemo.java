@@ -57,8 +57,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     /**
      * The fraction of the operations that the demo's second workload sends to a single slot.
      *
-     * <p>One node must serve the whole slot. With five nodes, each node's fair share is one fifth of the operations. If
-     * the slot received more, the cluster could not balance the load.
+     * <p>The value is the largest fraction at which the cluster can still balance the load. A slot cannot be split, so
+     * one node serves all of the slot's operations. With five nodes, a node's fair share is one fifth.
      */
     private static final double PART_OF_ONE_SLOT = 0.2;
 

@@ -65,8 +65,9 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /**
      * Returns a key codec that applies all annotations, including those of Jackson 3.
      *
-     * <p>The previous release of Elastickv ignored Jackson 3 annotations, and so may encode the same key differently.
-     * Do not use this codec for keys that the previous release may have stored.
+     * <p>Do not use this codec for keys that the previous release of Elastickv may have stored. That release ignored
+     * Jackson 3 annotations. This codec may produce different bytes for the same key, and would then not find the
+     * stored entry.
      */
     static <T> Codec<T> forNewKeys(Type type) {
         return new DefaultJsonCodec<>(type, false);
@@ -115,8 +116,9 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (jackson2 == null) {
-            // Only Jackson 3 is on the class path. If the key's class was written for Jackson 2, write(key) throws. The
-            // exception is intended: Jackson 3 cannot produce the bytes under which Jackson 2 has stored such a key.
+            // Only Jackson 3 is on the class path. Call write(key) first, so that a key class that was written for
+            // Jackson 2 fails with an exception. Entries with such keys were stored by Jackson 2, and Jackson 3 cannot
+            // reproduce the bytes of those keys.
             return legacyKey(key, requireNonNull(jackson3).write(key));
         }
         if (!keysHaveJackson3Annotations) {
@@ -139,19 +141,20 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /**
      * Encodes a key without applying its Jackson 3 annotations, as the previous release did.
      *
-     * <p>This method ignores even an annotation that masks a sensitive field of the key. Masking would change the key's
-     * bytes, so existing entries would no longer be found. Masking could also give two different keys the same bytes.
+     * <p>A sensitive field of the key is stored in clear, even if a Jackson 3 annotation says to mask the field.
+     * Masking would change the key's bytes, so existing entries would no longer be found. Masking could also give two
+     * different keys the same bytes.
      *
-     * @param annotated the key's JSON with the annotations applied, or null if unknown. This method logs a warning
-     *     unless the returned bytes equal this JSON.
+     * @param annotated the key's JSON with the annotations applied, or null if unknown. If ignoring the annotations
+     *     yields exactly this JSON, the method omits its warning about ignored annotations.
      */
     private Bytes legacyKey(T key, byte @Nullable [] annotated) {
         Bytes stored;
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // This key cannot be encoded without its annotations. The previous release ignored the annotations, so it
-            // cannot have stored an entry under this key. No existing entry is lost if the annotations are applied now.
+            // Encoding without the annotations has failed, so apply them after all. This cannot hide an existing entry:
+            // the previous release would have failed in the same way, and so never stored this key.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {

@@ -196,8 +196,8 @@ final class Jackson3Adapter implements JacksonAdapter {
     }
 
     /**
-     * Makes the mapper ignore the annotations that a class has only in their Jackson 3 version. If the class has the
-     * same annotation for both Jackson 2 and Jackson 3, the annotation is applied.
+     * Makes a Jackson 3 mapper apply only the annotations that Jackson 2 would also apply. For example, Jackson 3's
+     * {@code JsonSerialize} is ignored unless the class also has Jackson 2's {@code JsonSerialize}.
      */
     private static final class OnlyJackson2Annotations extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1L;

@@ -139,10 +139,9 @@ final class Jackson3Serializers extends ValueSerializerModifier {
         private String textOf(Object element, SerializationContext context, JsonOrder order) {
             var alone = new Alone(usual, element);
             if (context.getAttribute(Jackson3Serializers.class) instanceof ObjectMapper mapper) {
-                // This text is only a sort key, so write it in a separate serialization context. If an object has a
-                // Jackson object ID, a context writes the object in full the first time, and only the ID afterwards. In
-                // a shared context, the sort key would be that first time, and the real output would contain only the
-                // ID.
+                // This text is used only for sorting, so write it in a separate serialization context. A context
+                // remembers each object that has a Jackson object ID, and writes only the ID when the object occurs
+                // again. If sorting used the real context, the real output would contain the ID but not the object.
                 return writerOf(mapper).withAttribute(JsonOrder.class, order).writeValueAsString(alone);
             }
             var text = new StringWriter();

@@ -172,9 +172,10 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // A field that is not a JSON property is missing from the copy. If equals says that the copy still equals the
-        // original, assume that such fields only cache results, and do not compare them. Call equals only for a class
-        // that has such fields, because a generated equals overflows the stack on a cyclic object graph.
+        // Fields that are not JSON properties are missing from the copy. The loss is harmless if those fields only
+        // cache results. Assume that they do if equals still finds the two objects equal, and then compare only the
+        // properties. If all fields are properties, avoid calling equals. A generated equals overflows the stack on a
+        // cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -203,16 +204,17 @@ final class RoundTrip {
      * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
      * in the original object.
      *
-     * <p>Jackson writes the result of the field's getter, which can differ from the field's value. This method returns
-     * the getter's result in two harmless cases:
+     * <p>Jackson writes the result of a field's getter, not the field itself, so the copy receives the getter's result.
+     * This method accepts the getter's result as the expected value in two cases:
      *
      * <ul>
      *   <li>The field is null, and the getter returns a default value.
      *   <li>The field is a list, and the getter returns the same elements in another order.
      * </ul>
      *
-     * <p>If the object's {@code equals} might distinguish the getter's result from the field's value, the difference is
-     * not harmless. This method then returns the field's value, so that the caller reports the lost data.
+     * <p>The getter's result is not accepted if the class has its own {@code equals} that might find the copy different
+     * from the original. The expected value then remains the field's value, and the caller reports the difference as
+     * lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

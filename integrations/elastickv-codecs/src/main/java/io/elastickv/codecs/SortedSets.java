@@ -100,10 +100,9 @@ final class SortedSets extends BeanSerializerModifier {
                 throws IOException {
             var text = new StringWriter();
             try (JsonGenerator alone = JSON.createGenerator(text).setCodec(out.getCodec())) {
-                // The element is serialized here only to get a text to sort by, so use a separate SerializerProvider. A
-                // provider writes an object with a Jackson object ID in full only once, and afterwards writes only the
-                // ID. With a shared provider, the sort text would use up the full form, and the real output would
-                // contain only the ID.
+                // This text is used only for sorting, so write it with a separate SerializerProvider. A provider
+                // remembers each object that has a Jackson object ID, and writes only the ID when the object occurs
+                // again. If sorting used the real provider, the real output would contain the ID but not the object.
                 var fresh = out.getCodec() instanceof ObjectMapper mapper
                         ? mapper.getSerializerProviderInstance()
                         : provider;

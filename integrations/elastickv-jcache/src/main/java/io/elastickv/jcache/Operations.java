@@ -137,9 +137,9 @@ final class Operations<K, V> {
     /**
      * Runs an operation outside any transaction, and then stores the result in a transaction.
      *
-     * <p>If the entry has changed between the two steps, the operation must run again. Normally, the second run happens
-     * inside the transaction. If the second run may call the cache loader or the cache writer, this method starts over
-     * instead.
+     * <p>If the entry changes before the result is stored, the operation must run again. The second run normally
+     * happens inside the transaction. However, the cache loader and the cache writer must never be called there. If the
+     * second run might call them, this method starts over outside the transaction.
      *
      * <p>A new load cannot start inside the transaction. Each load first writes a marker key, and that write must be
      * committed before the loader is called.

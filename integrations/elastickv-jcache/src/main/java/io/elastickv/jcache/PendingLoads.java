@@ -81,9 +81,9 @@ final class PendingLoads {
      * <p>The load that creates a key's marker owns the marker. When the owner finishes, the owner deletes the marker.
      * The deletion cancels all other loads of that key that are still running.
      *
-     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and becomes the owner of the
-     * marker. The new load must be the owner because an owner that finishes cancels all other loads. An earlier load
-     * with older data could otherwise cancel the new load.
+     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and takes over the ownership
+     * of the marker. If an earlier load remained the owner and finished first, that load would cache its older data and
+     * cancel the new load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -106,9 +106,9 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // The node's memory is full, so the marker could not be written. Do not fail, because reads, and entry
-            // processors that remove an entry, must work on a full node too. Continue with an empty token instead. No
-            // stored marker has an empty token, so this load counts as cancelled and its value is not cached.
+            // The node's memory is full, so the marker could not be written. Run the load anyway, but do not cache its
+            // value. Failing would break operations that must work on a full node: reads, and entry processors that
+            // remove an entry. The empty token matches no stored marker, so the load counts as cancelled.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);

@@ -165,8 +165,9 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // DELETE produces no JCache event. For a removed entry, the event came from the preceding PUT, which
-                // EntryStore.remove writes for this purpose. For a cleared cache, JCache requires no events.
+                // DELETE needs no JCache event, whatever its cause. If one entry was removed, EntryStore.remove wrote a
+                // tombstone first, and the PUT of that tombstone has already produced the event. If the cache was
+                // cleared, JCache requires no events.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -187,10 +188,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // After a RESET event, the watch lists the existing entries, which normally produce no JCache events. The
-        // exception is a watch that started late because the cluster was unavailable. This cache instance may have
-        // written entries after the listener was registered but before the watch started. Those writes appear only in
-        // the listing, so the listed entries that this instance wrote do produce events.
+        // While "resetting" is true, the watch is listing the existing entries. Those are not changes, so they normally
+        // produce no JCache events. There is one exception. If the cluster was unavailable when the listener was
+        // registered, the watch starts late. The writes in between then show up only in the listing. To report this
+        // cache instance's own writes, treat the listed entries that this instance wrote as events.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

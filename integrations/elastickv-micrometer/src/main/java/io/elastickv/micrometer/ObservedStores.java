@@ -54,8 +54,8 @@ public final class ObservedStores {
      * Returns a view of a node whose store, maps and functions record an observation for each operation. Closing the
      * view closes the node.
      *
-     * <p>Create only one view of a node, and share the view. Each view uses up to 100 map names as tag values, so
-     * several views together could exceed that limit.
+     * <p>Create only one view of a node, and share the view. A view limits the tag {@code map} to 100 different map
+     * names. Each view counts separately, so two views could produce up to 200 names.
      *
      * @param node the node to observe
      * @param registry the registry that receives the observations

@@ -25,8 +25,8 @@ import org.springframework.util.FileSystemUtils;
  * <ul>
  *   <li>Normally, the context gets the configured node.
  *   <li>If nothing is configured, the context gets a single development node.
- *   <li>A test gets a temporary node. So does a training run, in which Spring starts the context and then halts the
- *       JVM.
+ *   <li>A test or a training run gets a temporary node. In a training run ({@code spring.context.exit=onRefresh}),
+ *       Spring only starts the context and then halts the JVM.
  * </ul>
  */
 final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
@@ -117,9 +117,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         try {
             return own(builder);
         } catch (IllegalArgumentException e) {
-            // The first attempt normally uses a random free port. That setting is invalid if a customizer has set
-            // seeds, because a node with seeds must use its configured address. Try again with the configured address.
-            // If some other setting was invalid, this attempt fails too.
+            // A customizer may have set seeds. A node with seeds must use its configured address, and cannot use the
+            // random free port that the first attempt normally chooses. So try again with the configured address. If
+            // the exception had another cause, the second attempt fails too.
             return own(builder.address(
                     Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
                     Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));

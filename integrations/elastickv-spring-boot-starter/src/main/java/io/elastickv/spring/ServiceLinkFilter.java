@@ -51,9 +51,9 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // Bind the property again, and this time hide all variables that Kubernetes has defined for Services. A
-        // placeholder such as ${ELASTICKV_SERVICE_HOST} may name one of these variables on purpose. Placeholders can
-        // therefore still see the variables, except for the *_PORT variables that contain a URL.
+        // Bind the property again, this time without the variables that Kubernetes has defined for Services. The
+        // application may still refer to such a variable on purpose, as in ${ELASTICKV_SERVICE_HOST}. When resolving
+        // placeholders, therefore hide only the *_PORT variables that contain a URL.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

@@ -39,8 +39,8 @@ final class SharedNode {
      * <p>This method always tries to start a new node first, even if a running node has the same identity. The identity
      * covers only the properties, and a customizer may have given the new node another directory and port.
      *
-     * <p>If the directory is in use and several running nodes have the identity, this method throws an exception. It
-     * cannot tell which of those nodes uses the directory.
+     * <p>A node is shared only if it is the only running node with the given identity. With several such nodes, this
+     * method cannot tell which node uses the data directory, and throws the exception of the failed start.
      */
     static synchronized SharedNode acquire(Object identity, Elastickv builder) {
         try {

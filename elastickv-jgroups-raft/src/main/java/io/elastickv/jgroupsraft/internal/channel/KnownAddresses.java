@@ -11,8 +11,8 @@ import org.jgroups.PhysicalAddress;
  * The addresses of current and past members. After a network partition, the nodes search for each other at these
  * addresses, because the seed list may be incomplete. Thread-safe.
  *
- * <p>A search contacts every address that was heard from in the last minute. Of the remaining addresses, a search
- * contacts only one, because most past members never return.
+ * <p>A search for members contacts every address that was heard from in the last minute. The addresses that have been
+ * silent for longer take turns, one per search, because most past members never return.
  */
 final class KnownAddresses {
     static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);

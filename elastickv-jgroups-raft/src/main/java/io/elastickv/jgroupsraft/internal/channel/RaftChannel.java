@@ -154,8 +154,8 @@ public final class RaftChannel implements AutoCloseable {
     /**
      * Returns whether all other nodes in the JGroups view satisfy a condition.
      *
-     * <p>Returns false if another running node has this node's name. In that case, this node may not see all nodes of
-     * the view, so the condition cannot be checked.
+     * <p>If another running node has this node's name, the result is always false. A node with a duplicate name may see
+     * only part of the view, and so cannot check all nodes.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
         Peers peers = links.peers();

@@ -97,9 +97,9 @@ public final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Returns the addresses that a search for members need not contact. These are the members of the current JGroups
-     * view, except for the coordinator and a few random members. The purpose of a search is to find nodes outside the
-     * view, and searches run too often to contact every member of a large cluster.
+     * Returns the members of the current JGroups view that a search for other nodes can skip. A search is meant to find
+     * nodes outside the view, and runs too often to contact every member of a large cluster. Within the view, a search
+     * contacts only the coordinator and a few random members.
      */
     private List<PhysicalAddress> membersToSkip() {
         View current = view;
@@ -215,10 +215,10 @@ public final class SeedDiscovery extends Discovery {
             }
         }
         if (data != null && !data.getAddress().equals(sender) && is_server && !isForeignCoordinator(data)) {
-            // The response lists another member besides its sender. Cache that member's address, but do not pass the
-            // entry up the stack. The listed member sends its own response anyway. JGroups' MERGE3 protocol sends one
-            // message for each entry that is passed up. With n members, n searches would each get n responses with n
-            // entries, so the traffic would grow with the cube of n.
+            // The sender of this response is telling us about a third member. Only cache that member's address. The
+            // member answers the search itself anyway. Passing such entries up the stack would be expensive, because
+            // JGroups' MERGE3 protocol sends one message per entry. With n members, there are n searches with n
+            // responses of n entries each, or n^3 messages.
             addDiscoveryResponseToCaches(data.getAddress(), data.getLogicalName(), data.getPhysicalAddr());
             if (!known.contains(data.getPhysicalAddr())) {
                 remember(data.getPhysicalAddr());

@@ -19,8 +19,8 @@ record Extent(long base, long last, List<TermRun> runs) {
     }
 
     /**
-     * Returns the index of the first entry, or 0 if the log is empty. A log that was compacted up to index {@code base}
-     * still counts the entry at {@code base} as its first entry.
+     * Returns the index of the first entry, or 0 if the log is empty. After a compaction up to index 5, for example,
+     * the result is 5 and not 6: the entry at {@code base} still counts as the first entry.
      */
     long first() {
         return Math.min(Math.max(1, base), last);

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The log stores no snapshots, because the state is kept in checkpoint files.
  *
- * <p>After {@link #truncate} or {@link #reinitializeTo}, the log's first entry is a placeholder with the correct term
- * but an empty command. The placeholder must not be applied or replicated. The command is dropped because keeping it
- * would keep its whole segment file on disk for as long as the node is idle.
+ * <p>After {@link #truncate} or {@link #reinitializeTo}, the log's first entry is only a placeholder, which must not be
+ * applied or replicated. The placeholder has the correct term but an empty command. If the log kept the real command,
+ * an idle node could never delete the segment file that holds the command.
  *
  * <p>This class is thread-safe. Indexes, terms and cached entries can be read while another thread waits for the disk.
  * A thread must not be interrupted during a call, because the interrupt closes the file and stops the log.

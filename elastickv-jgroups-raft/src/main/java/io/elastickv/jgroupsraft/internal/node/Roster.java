@@ -37,8 +37,9 @@ final class Roster {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     /**
-     * How long a node remembers the sequence number of a peer's latest status. Within this time, a status with a lower
-     * number counts as a delayed message. After this time, a lower number means that the peer has restarted.
+     * How long after a peer's latest status this node ignores statuses with a lower sequence number. Such a status is
+     * normally an old message that was delayed. However, a peer that restarts also begins again with low numbers, so
+     * lower numbers are accepted once this time has passed.
      */
     private static final long ORDER_NANOS = 2 * TIMEOUT_NANOS;
 
@@ -83,9 +84,9 @@ final class Roster {
         this.fullNodes = fullNodes;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
-            // A node that has just entered the JGroups view needs this node's status. The reply to that node's first
-            // status message therefore contains this node's status, and later replies are empty. A sender that is not
-            // in the view yet gets this node's status when it enters the view.
+            // Answer a peer's first status with this node's own status, because a peer that has just entered the
+            // JGroups view needs it. All other replies are empty. A peer that is not in the view yet also gets an empty
+            // reply, and receives this node's status when it enters the view.
             boolean first = received(from, status);
             responder.reply(first ? own().encode() : new byte[0]);
         });

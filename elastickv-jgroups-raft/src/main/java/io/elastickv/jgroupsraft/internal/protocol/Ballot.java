@@ -138,9 +138,9 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
-        // A voter belongs to another cluster if it has log entries and its cluster ID differs from the new cluster's
-        // ID. A voter that has log entries but has lost its checkpoints no longer knows its cluster ID. Such a voter
-        // also counts as belonging to another cluster.
+        // Look for a voter that has log entries from another cluster, which shows in a different cluster ID. A voter
+        // that has lost its checkpoints no longer knows its cluster ID. That voter's entries count as coming from
+        // another cluster too.
         boolean otherCluster = voters.values().stream()
                 .map(Voter::vote)
                 .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());

@@ -142,9 +142,9 @@ final class Consensus {
     }
 
     /**
-     * Updates the mapping from raft IDs to addresses. Several nodes in the JGroups view may have the same raft ID. In
-     * that case, a node whose data directory is registered as that member's directory is preferred, and then the newest
-     * node.
+     * Updates the mapping from raft IDs to addresses. If several nodes in the JGroups view have the same raft ID, the
+     * node that may vote under that ID wins. A node may vote if the member list names the node's data directory. If
+     * that rule does not decide, the newest node wins.
      */
     private void updateAddresses() {
         Map<String, Address> seated = new HashMap<>();
@@ -267,13 +267,13 @@ final class Consensus {
      * accepted. A sender outside the view is accepted only if the view is too small to hold a majority of the Raft
      * group.
      *
-     * <p>A node whose JGroups view can hold a majority ignores senders outside the view. Such a sender might be a
-     * leader that has not noticed its removal from the view. The node must not keep following that leader, because the
-     * node cannot send requests outside its view.
+     * <p>A sender outside the JGroups view is normally ignored, because this node cannot send requests to it. For
+     * example, a leader may have been removed from the view without noticing. If this node kept following that leader,
+     * this node's requests could not reach the leader.
      *
-     * <p>A node whose JGroups view is too small for a majority adds each new sender to its own copy of the view. The
-     * node cannot rely on JGroups to add the sender. JGroups merges two views only if the coordinators of both views
-     * can reach each other.
+     * <p>If the JGroups view is too small for a majority, this node adds each new sender to its own copy of the view.
+     * Waiting for JGroups to add the sender could take forever: JGroups merges two views only if their coordinators can
+     * reach each other.
      */
     private boolean admit(Address sender) {
         if (view.contains(sender) || view.isEmpty()) {

@@ -158,9 +158,9 @@ final class MemberChanges {
     }
 
     /**
-     * Returns whether the member {@code holder} has stopped responding. Until then, no node with the same raft ID and
-     * another data directory may take over the member's vote. A second process with the same raft ID therefore cannot
-     * displace a running member.
+     * Returns whether the member {@code holder} has stopped responding. Only then may the member's vote pass to a node
+     * that has the same raft ID but another data directory. This rule keeps a second process with the same raft ID from
+     * displacing a running member.
      */
     private boolean isGone(Identity holder) {
         return !holder.equals(node.self)

@@ -48,9 +48,8 @@ final class RaftLog {
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal() && read(1).length() > 0) {
-            // A log that starts at index 1 may be uncompacted, or may have been compacted up to index 1. Compaction
-            // leaves an empty placeholder at that index. This entry is not empty: it lists the founding members, so the
-            // log is uncompacted.
+            // The log has never been compacted, because entry 1 still lists the founding members. A log that was
+            // compacted up to index 1 also starts at index 1, but has an empty placeholder there.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());

@@ -19,8 +19,8 @@ public final class SafeHeader extends RaftHeader {
     /**
      * The number that identifies this header class to JGroups (its magic number).
      *
-     * <p>The number is also the key under which a message stores this header, if the message has a jgroups-raft header
-     * too.
+     * <p>A JGroups message stores each of its headers under a numeric key. If a message has both a jgroups-raft header
+     * and a {@code SafeHeader}, this number also serves as the key of the {@code SafeHeader}.
      */
     public static final short ID = 2090;
 

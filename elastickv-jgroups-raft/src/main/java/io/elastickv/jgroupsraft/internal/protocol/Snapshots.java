@@ -73,8 +73,9 @@ final class Snapshots {
         }
         node.advanceTerm(point.term());
         if (!log.contains(point.index(), point.term())) {
-            // The snapshot is about to replace the log. Reset everything that was based on the old log: this node's
-            // leader or leadership, its acknowledgements, and its candidacy in a running election.
+            // The snapshot is about to replace the log, so drop all state that was based on the old log. Forget who the
+            // leader is, and step down if it is this node. Forget how far the log matched the leader's log. Withdraw
+            // from any running election.
             node.forgetLeader();
             node.following.reset();
             node.voting.withdrawCandidacy();
@@ -107,9 +108,9 @@ final class Snapshots {
             checkpointIndex = covered;
             node.raft.countSnapshot();
         }
-        // Do not compact the log while a snapshot is being installed. This node has asked for a snapshot that reaches a
-        // certain index, and the snapshot may end exactly there. Compacting beyond that index would leave a gap between
-        // the snapshot and the log.
+        // Do not compact the log while a snapshot is being installed. For example, this node may have asked for a
+        // snapshot up to at least index 100, and may get one that ends exactly there. If the log had been compacted up
+        // to 120 in the meantime, the entries 101 to 120 would be in neither the snapshot nor the log.
         if (!installing) {
             log.compact(ignoreFollowers ? covered : Math.min(covered, neededAfter()));
         }

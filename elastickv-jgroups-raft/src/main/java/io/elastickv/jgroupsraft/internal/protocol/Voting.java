@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Runs elections. As in jgroups-raft, one node acts as the election's coordinator. The coordinator starts a new term,
  * asks every node how far its log reaches, and then names the leader.
  *
- * <p>A node votes only when a request for votes raises its term. Terms are stored durably, so a node cannot vote twice
- * in one term, even after a restart.
+ * <p>A node votes at most once per term, even across restarts. The node votes only if the request's term is higher than
+ * the node's own term, and stores the higher term on disk before voting. A second request for the same term therefore
+ * gets no vote.
  *
  * <p>The coordinator of an election names at most one leader per term. The named node accepts the leadership only if it
  * has voted in this election and has not restarted since.
@@ -138,8 +139,8 @@ final class Voting {
     }
 
     /**
-     * Makes this node refuse the leadership in the running election. A node that votes also offers to lead, so the
-     * election's coordinator may still name this node as the leader.
+     * Withdraws this node's offer to lead in the running election. The offer was sent with this node's vote, so the
+     * election's coordinator may still name this node as the leader. This node then refuses the leadership.
      */
     void withdrawCandidacy() {
         mayAccept = false;
@@ -188,8 +189,8 @@ final class Voting {
                 node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
         if (node.now() >= givesWayUntil) {
-            // At first, a node lets other nodes coordinate the election, to avoid split votes. For this node, that
-            // period is over. Avoid repeated split votes with a random delay instead, as standard Raft does.
+            // Add a random delay to avoid repeated split votes, as standard Raft does. The delay is needed only now.
+            // Until givesWayUntil, this node avoided split votes by letting another node coordinate the election.
             nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
         }
     }
@@ -227,9 +228,9 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        // Even a learner offers to lead, because it may be the only node that can win after an interrupted member
-        // change. The election's coordinator picks a learner only if no voting member can win. An elected learner
-        // commits the first entry of its term, and then hands the leadership over.
+        // Even a learner offers to lead. After an interrupted member change, a learner may be the only node that can
+        // win. A learner is only the last resort: the election's coordinator picks a learner only if no voting member
+        // can win. The learner then commits the first entry of its term, and hands the leadership over.
         boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }

@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
  * <p>The replica batches its work. All commands from one iteration of the event loop share a log entry, and all reads
  * from one iteration share a ReadIndex request.
  *
- * <p>The event loop learns of a leadership change later than the Raft protocol does, so it may accept commands based on
- * the locks of an old term. To keep such commands out of the log, each batch of commands carries the term in which the
- * event loop accepted it. The protocol refuses the batch if the current term is different.
+ * <p>The event loop learns of a leadership change later than the Raft protocol does. In the meantime, the event loop
+ * may accept commands that it has checked against an outdated lock table. Each batch of commands therefore carries the
+ * term that the event loop believed to be current. If the term has changed, the protocol refuses the batch.
  *
  * <p>The methods must be called on the event loop, unless they are documented as thread-safe. An exception from the
  * state machine stops the replica and the protocol permanently, so that the node neither votes nor acknowledges
@@ -301,8 +301,8 @@ public final class JGroupsReplica implements CheckpointedReplica {
         published.update(next, raft().commitIndex());
         if (next.leading() != previous.leading() || next.term() != previous.term()) {
             freeze.breakUp("the leadership changed");
-            // Refuse the commands that have not been proposed yet. These commands were checked against the lock table
-            // of the old term, and the lock table of the new term has no record of them.
+            // Refuse the commands that are still waiting to be proposed. They were checked for lock conflicts in the
+            // old term. The new term has a new lock table, which knows nothing about these commands.
             proposals.refuseWaiting(Refusal.NOT_LEADER, next.leader());
         }
     }
@@ -372,9 +372,9 @@ public final class JGroupsReplica implements CheckpointedReplica {
         }
         recovery.applied(applier.index());
         reads.serve(applier.index());
-        // A caller that has paused new proposals waits until the leader's state is complete. The state can be complete
-        // only after the leader has applied an entry of its own term. In addition, all batches that the leader has
-        // proposed must have ended.
+        // The caller of freeze() has paused new proposals, and waits until the leader has applied its whole log. The
+        // caller may be notified only if the leader has applied an entry of its own term, and no proposed batch is
+        // still waiting for its outcome.
         if (applier.term() == raftStatus.term() && !proposals.hasSubmitted()) {
             freeze.settle(nowNanos, applier.receivedIndex(), applier.index(), raftStatus.term());
         }

@@ -125,9 +125,10 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     }
 
     /**
-     * Blocks until the replica has applied all entries that its own log records as committed. Local reads could
-     * otherwise miss these entries. The method returns early if the replica stops or needs a snapshot. The Raft
-     * protocol and the event loop must already be running.
+     * Blocks until the replica has replayed the committed entries in its log after a start. A local read before that
+     * point could miss committed writes. If the replica stops or needs a snapshot, the method returns early.
+     *
+     * <p>The Raft protocol and the event loop must already be running.
      */
     public void awaitReplay() {
         recovery.awaitReplay();

@@ -53,8 +53,8 @@ final class LogSnapshots implements GroupSnapshots {
     }
 
     /**
-     * Records that the log has been compacted up to {@code logIndex}. This method forgets the log indexes of all older
-     * checkpoints, so those checkpoints no longer delay a compaction.
+     * Records that the log has been compacted up to {@code logIndex}. This method forgets the log indexes of all
+     * checkpoints before that index.
      */
     void compacted(long logIndex) {
         logIndexes.values().removeIf(index -> index < logIndex);
@@ -101,9 +101,10 @@ final class LogSnapshots implements GroupSnapshots {
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
-        // leastIndex counts log entries, but snapshots are requested by command index, which counts the commands in
-        // those entries. The exact command index is unknown here, so request a lower bound. locate() then rejects a
-        // snapshot that ends before leastIndex.
+        // The caller needs a snapshot that reaches the log index leastIndex. The other node, however, identifies
+        // snapshots by command index, which counts commands, and one log entry can hold many commands. This node cannot
+        // convert the log index exactly, so it asks for a command index that may be too low. If the snapshot turns out
+        // to end before leastIndex, locate() rejects it.
         long leastCommandIndex = Math.max(leastIndex, Math.max(machine.appliedIndex(), rejectedCommandIndex) + 1);
         files.fetch(node, leastCommandIndex, new FetchCallback() {
             @Override

@@ -197,8 +197,9 @@ final class Proposals {
             answers.deliver(() -> outcome.accept(callback));
         }
         batch.commands.clear();
-        // Run the tasks that wait for a batch only when all earlier batches have ended too. Batches can end out of
-        // order, because a batch may be refused while an earlier batch still waits for its result.
+        // A task from afterAll() may run only when its batch and all earlier batches have ended. So start at the oldest
+        // batch, and stop at the first batch that has not ended. Batches can end out of order: a later batch may be
+        // refused while an earlier batch still waits for its result.
         Batch oldest;
         while ((oldest = inProgress.peek()) != null && oldest.ended) {
             inProgress.remove();

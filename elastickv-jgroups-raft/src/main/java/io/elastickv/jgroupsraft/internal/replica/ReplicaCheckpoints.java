@@ -77,8 +77,9 @@ final class ReplicaCheckpoints {
             @Override
             public void saved(Snapshot snapshot) {
                 if (isRequested(snapshot)) {
-                    // This checkpoint was requested by jgroups-raft's snapshot operation, which then empties the log.
-                    // Older checkpoints are useless without the log entries that follow them, so delete them.
+                    // Delete the older checkpoints, which are about to become useless. Recovering from an older
+                    // checkpoint needs the log entries after it. But this checkpoint was requested by jgroups-raft's
+                    // snapshot operation, which empties the log next.
                     checkpoints.keepOnlyNewest(background, answeringRequests(callback));
                 } else {
                     callback.saved(snapshot);
@@ -120,8 +121,8 @@ final class ReplicaCheckpoints {
      * checkpoints are kept, together with all log entries since the oldest of them. If the newest checkpoint is
      * damaged, the replica can then recover from an older checkpoint.
      *
-     * @param newestSuffices true to allow compaction up to the newest checkpoint even before that checkpoint has been
-     *     verified
+     * @param newestSuffices whether the log may be compacted up to the newest checkpoint without waiting for that
+     *     checkpoint to be verified
      */
     long compactionIndex(boolean newestSuffices) {
         List<Snapshot> kept = checkpoints.kept();

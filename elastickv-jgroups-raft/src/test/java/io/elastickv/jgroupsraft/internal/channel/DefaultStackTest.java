@@ -120,9 +120,9 @@ class DefaultStackTest {
         awaitTogether(a, b, c);
 
         firstIsCutOff.set(true);
-        // Node a is cut off, so nobody acknowledges these two requests, and they fill a's limit on unacknowledged
-        // bytes. When the partition ends, node a must not take late replies to these requests for replies to newer
-        // requests.
+        // Send two requests while node a is cut off. They stay unacknowledged and fill a's send window. Replies to them
+        // may still arrive after the partition has ended. Node a must not mistake those late replies for the replies to
+        // the echo requests below.
         CompletableFuture<Object> small = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[] {9});
         CompletableFuture<Object> large = a.callWithoutTimeout("b", Endpoint.ECHO, new byte[8 << 20]);
         awaitTogether(b, c);

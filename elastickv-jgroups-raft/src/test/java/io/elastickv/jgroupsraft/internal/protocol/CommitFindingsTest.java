@@ -192,9 +192,13 @@ final class CommitFindingsTest extends Scenario {
     }
 
     /**
-     * Sets up a cluster in which B has uncommitted entries at the end of its log. All nodes store the entry "common",
-     * but no node knows that this entry is committed. B also has later entries that reached no other node. A is the new
-     * leader, and A's next write gets the same index as B's last entry.
+     * Sets up a cluster in which B has uncommitted entries at the end of its log. Afterwards:
+     *
+     * <ul>
+     *   <li>All nodes store the entry "common", but no node knows that this entry is committed.
+     *   <li>B has further entries, which reached no other node.
+     *   <li>A is the new leader. A's next write gets the same index as B's last entry.
+     * </ul>
      */
     private void startWithAnUncommittedTailOnB(Variant variant) throws Exception {
         start(variant, 3);

@@ -116,7 +116,8 @@ abstract class Scenario {
         dropAll();
         List<SteppedNode> present = new ArrayList<>(List.of(voters));
         present.add(candidate);
-        // A candidate with an outdated term needs several rounds to pass the terms of the voters.
+        // Each attempt raises the candidate's term. A candidate whose term is far behind therefore needs several
+        // attempts before its term is higher than the voters' terms.
         int rounds = 0;
         do {
             candidate.campaign(() -> exchange(Envelope::isAboutElection, present));

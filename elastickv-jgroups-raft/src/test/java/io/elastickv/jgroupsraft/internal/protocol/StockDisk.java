@@ -60,14 +60,14 @@ final class StockDisk implements TestDisk {
     /**
      * Simulates a power cut. If the last write of log entries was not synced, this method discards the whole log.
      *
-     * <p>Discarding the whole log is realistic only if no earlier write was synced either. A test must therefore not
-     * change the log's fsync setting.
+     * <p>A test must not change the log's fsync setting. This method assumes that the writes were either all synced or
+     * all unsynced. With a mix of both, a real power cut would not lose the whole log.
      */
     @Override
     public void cutPower() throws Exception {
         boolean losesEntries = hasUnsyncedWrites("logEntryStorage");
-        // Of the log's metadata, only the vote is written through "metadataStorage". An unsynced write there therefore
-        // loses only the vote.
+        // The log writes only the vote through "metadataStorage". To simulate the loss of an unsynced write to that
+        // storage, it is enough to clear the vote.
         if (hasUnsyncedWrites("metadataStorage")) {
             log.votedFor(null);
         }

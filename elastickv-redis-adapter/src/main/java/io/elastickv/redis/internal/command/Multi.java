@@ -20,8 +20,8 @@ public final class Multi {
      * The memory limit for the queued commands and watched keys of a transaction. About 200,000 small commands fit,
      * because a small command takes several times more space in memory than on the network.
      *
-     * <p>A transaction's writes have a second, separate limit. They are sent to the store as one atomic batch, and a
-     * batch may be only half as large as this constant.
+     * <p>The total size of a transaction's writes is limited separately, to half of this constant. The writes go to the
+     * store as one atomic batch, and the store accepts no larger batch.
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 

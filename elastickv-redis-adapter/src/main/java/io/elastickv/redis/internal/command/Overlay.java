@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The overlay collects the commands' writes in memory, and later commands see those writes. For example, if a
  * command sets a key's expiry to a time in the past, the key is absent for the following commands, as in Redis.
  *
- * <p>All commands of a transaction see the same current time. If the commands read a key that has an expiry, the
- * overlay computes the store's time from that key's time to live, and uses this time. If they read no such key, the
- * overlay uses the adapter's clock.
+ * <p>All commands of a transaction see the same current time. The overlay uses the store's clock if possible, but can
+ * learn that clock only from a stored key that expires: the current time is the key's expiry time minus its remaining
+ * time to live. If the commands read no such key, the overlay uses the adapter's clock.
  *
- * <p>A written expiry time is finally judged by the store's clock. At the commit, the store decides whether that time
- * has already passed, even if the commands used the adapter's clock.
+ * <p>If a command sets an expiry time, the store checks at the commit whether that time has already passed. This check
+ * always uses the store's clock, even if the commands ran with the adapter's clock.
  */
 final class Overlay {
 

@@ -34,9 +34,14 @@ import org.jspecify.annotations.Nullable;
  * Lets command handlers use an {@link Overlay}, a transaction's view of the keys, as if it were a store. Every returned
  * future is already complete.
  *
- * <p>This store has two limitations. First, it supports neither operations on the whole store nor operations that
- * compare versions or values. Second, a returned value has no version and no expiry time. Commands that need the expiry
- * read the key's metadata instead.
+ * <p>This store has these limitations:
+ *
+ * <ul>
+ *   <li>Operations on the whole store are not supported.
+ *   <li>Operations that compare versions or values are not supported.
+ *   <li>A returned value has no version and no expiry time. Commands that need the expiry read the key's metadata
+ *       instead.
+ * </ul>
  */
 record OverlayStore(Overlay overlay) implements AsyncKeyValueStore {
 

@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The queue of waiting transactions cannot grow without bound, because each connection limits its own commands in
  * flight.
  *
- * <p>A queued command needs no timeout timer. The transactions ahead of it have earlier deadlines, so they end, and the
- * command gets its turn, before its own deadline. Thread-safe.
+ * <p>No timer is needed to time out a waiting transaction. All transactions have the same timeout, so those that
+ * arrived earlier also reach their deadlines earlier. They have therefore ended, and made room, before the waiting
+ * transaction reaches its own deadline.
+ *
+ * <p>This class is thread-safe.
  */
 final class TransactionLimiter {
 

@@ -28,8 +28,8 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>A node that leads at least one shard is reported as a master, and owns the slots of the shards that it leads.
- *   <li>A node that leads no shard is reported as a replica. Its master is the leader of the first shard that the node
- *       follows.
+ *   <li>A node that leads no shard is reported as a Redis replica, which needs exactly one master. The topology takes
+ *       the first shard that the node follows, and reports that shard's leader as the master.
  * </ul>
  *
  * <p>If every node leads a shard, all nodes are reported as Redis masters, and no master has replicas. For clients that
@@ -253,8 +253,8 @@ public final class Topology {
      * an existing node under a different ID, and presents the node as a replica of a master. Clients can safely read
      * from these pretended replicas, because any node can serve reads of any key.
      *
-     * <p>For each pair of nodes A and B where A follows a shard that B leads, the result lists A once as a replica of
-     * B. The pair is left out if {@link #nodes()} already lists A as a replica of B.
+     * <p>If node A follows one or more shards that node B leads, the result has one entry that presents A as a replica
+     * of B. The entry is omitted if {@link #nodes()} already presents A as a replica of B.
      */
     public List<Node> followers() {
         return followers;

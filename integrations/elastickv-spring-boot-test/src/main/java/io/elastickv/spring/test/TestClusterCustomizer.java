@@ -31,8 +31,8 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        // Override the name and the ports. The starter still binds these properties, although the test cluster replaces
-        // the node. The production values may be placeholders that a test cannot resolve.
+        // Replace the name and the ports with fixed values. The production values may be placeholders that a test
+        // cannot resolve. The test cluster does not need those values, but the starter would still try to bind them.
         Map<String, Object> properties =
                 Map.of("elastickv.name", names.get(0), "elastickv.port", 0, "elastickv.bind-port", 0);
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(CLUSTER_BEAN, properties));

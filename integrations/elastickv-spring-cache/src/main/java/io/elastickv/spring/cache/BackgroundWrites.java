@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  *       evict the key during the outage, which would make the queued value outdated.
  * </ul>
  *
- * <p>If the queued writes exceed their heap limit, they are all replaced by one clear of the cache. Removals and clears
- * are repeated until they succeed.
+ * <p>If the queued writes exceed their heap limit, this class drops them and clears the whole cache instead, so that no
+ * outdated value remains. A failed removal or clear is retried for up to one hour.
  */
 final class BackgroundWrites {
     static final int MAX_RUNNING = 256;

@@ -294,8 +294,13 @@ final class CacheEntries implements BackgroundWrites.Target {
     }
 
     /**
-     * Updates the statistics after an attempt to cache a loaded value. An empty argument means that there was no memory
-     * for the value. A cancelled load is not counted.
+     * Counts an attempt to cache a loaded value, and returns whether the value was stored. The argument is one of:
+     *
+     * <ul>
+     *   <li>true if the value was stored, which counts as a put;
+     *   <li>empty if there was no memory for the value, which counts as a skipped put;
+     *   <li>false if the load was cancelled, which is not counted.
+     * </ul>
      */
     private boolean countCommit(Optional<Boolean> committed) {
         return committed.isEmpty() ? count(false) : committed.get() && count(true);

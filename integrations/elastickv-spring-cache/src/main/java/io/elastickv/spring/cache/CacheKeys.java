@@ -104,8 +104,8 @@ final class CacheKeys {
         if (PRINTABLE.stream().anyMatch(printable -> printable.isAssignableFrom(type))) {
             return group(type.getName(), Stream.of(key.toString()));
         }
-        // These conversions must come last. If one of them handled a key that a conversion above also handles, entries
-        // that earlier releases stored under that key would no longer be found.
+        // Keep these conversions last. Earlier releases stored keys with the conversions above. If a conversion below
+        // took precedence, the same key would get a different text, and its stored entry would no longer be found.
         return jdkText(key)
                 .or(() -> springDataText(key))
                 .or(() -> fieldsText(key))

@@ -31,9 +31,11 @@ import org.apache.commons.logging.LogFactory;
  * <em>credit</em>: the number of bytes that this manager's caches may write before the next measurement. The next check
  * starts when half of the credit is spent, or after five seconds.
  *
- * <p>When the credit (the bytes that may be written between two memory checks) is used up, writers wait for the next
- * check. A burst of writes therefore cannot fill a node unnoticed. A write that is still in flight when a check starts
- * also counts against the new credit.
+ * <p>Once writers have used up the bytes that the last memory check allowed, they wait for the next check. A burst of
+ * writes therefore cannot fill a node unnoticed.
+ *
+ * <p>A memory check may miss a write that is still in flight. The bytes of such a write are therefore deducted from the
+ * bytes that the check allows.
  */
 final class CacheMemory {
     /** The share of the fullest node's capacity at which caches shrink. */
@@ -60,8 +62,8 @@ final class CacheMemory {
     private static final double SHRINK_BY = 0.1;
 
     /**
-     * Limits the writes between two memory checks: this cache manager may write {@code 1 / WRITERS} of a node's
-     * remaining memory. The rest is left for replicas and for other writers.
+     * Between two memory checks, this cache manager may fill only {@code 1 / WRITERS} of a node's remaining memory. For
+     * example, if 80 MB remain, the manager may write 10 MB. The rest is left for replicas and for other writers.
      */
     private static final int WRITERS = 8;
 
@@ -179,8 +181,8 @@ final class CacheMemory {
         }
 
         /**
-         * Starts a memory check if one is due. If all writes since the last check are still in flight, no check starts,
-         * because the check could not measure those writes yet.
+         * Starts a memory check if one is due. A check can measure only completed writes. Except for the very first
+         * check, this method therefore waits until a write has completed since the previous check.
          */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
@@ -252,9 +254,9 @@ final class CacheMemory {
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // This verdict is used if measuring the nodes fails. It doubles the number of bytes that may be written before
-        // the next check, up to MOST_CREDIT. Allowing writes without a measurement is safe, because a full node rejects
-        // writes itself.
+        // Prepare a fallback result in case the nodes cannot be measured. The fallback allows twice as many bytes to be
+        // written as the previous check did, up to MOST_CREDIT. Writing without a measurement is safe, because a full
+        // node rejects writes itself.
         Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);

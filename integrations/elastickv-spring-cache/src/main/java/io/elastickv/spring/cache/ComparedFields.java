@@ -25,9 +25,9 @@ import org.springframework.util.ReflectionUtils;
  * <p>The fields are found by experiment. This class copies the key, leaves one field of the copy unset, and calls
  * {@code equals}. If the copy still equals the key, the field is dropped and stays unset in all further copies.
  *
- * <p>The experiment never gives two unequal keys the same result. A copy that has only the remaining fields equals its
- * key. If two keys had the same remaining fields and values, both keys would equal the same copy, and therefore each
- * other.
+ * <p>Dropping fields never makes two unequal keys look the same. Suppose that the keys A and B are left with the same
+ * fields and values. A copy C with just those fields equals A, and also equals B, because the experiment has checked
+ * both. Since {@code equals} is transitive, A equals B.
  */
 final class ComparedFields {
     private record Layout(ObjectInstantiator<?> instantiator, List<Field> fields) {}

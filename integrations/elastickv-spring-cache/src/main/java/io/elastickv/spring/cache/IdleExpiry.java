@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>If less than 9 minutes (9/8) remain, the node extends the expiry.
  * </ul>
  *
- * <p>After every read, the entry therefore stays for at least the time to idle. In the example, at least 9 minutes
- * remain after a check, and an unchecked read comes at most 1 minute later.
+ * <p>In the example, an entry stays for at least 8 minutes, the time to idle, after every read. A read that checks the
+ * expiry leaves the entry with at least 9 minutes. A read that skips the check comes at most 1 minute after a check, so
+ * at least 8 minutes still remain.
  *
  * <p>An entry is extended at most about eight times per time to idle. The remaining time is reported by the entry's
  * shard, so a wrong clock on the reading node does no harm.

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries of one Spring cache through a near cache (ADR 0053). The near cache receives the application's own
  * keys, so that a hit converts neither the key nor the value. Thread-safe.
  *
- * <p>Every write must remove its key from the near cache. Without the removal, the writing node would read the old
- * value until the cluster reports the change. Background writes go through this class for that reason: the class
- * removes the key before the write's future completes.
+ * <p>Background writes also go through this class, so that each write removes its key from the near cache before the
+ * write's future completes. Without the removal, the writing node would keep reading the old value until the cluster
+ * reports the change.
  */
 final class NearReads implements BackgroundWrites.Target {
     /** Wraps a cache key that has already been converted to the text under which the map stores the entry. */

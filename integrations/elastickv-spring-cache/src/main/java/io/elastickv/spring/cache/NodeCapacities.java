@@ -9,8 +9,8 @@ import java.util.Optional;
 /** Estimates how much of each node's capacity for data is in use. Not thread-safe. */
 final class NodeCapacities {
     /**
-     * A node with off-heap storage always has room for data up to this fraction of its memory limit. The node accepts
-     * that much data even if the application has used up all other memory.
+     * The minimum capacity of a node with off-heap storage, as a fraction of the node's memory limit. The node accepts
+     * this much data even if the application has used up all other memory.
      */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
 

@@ -173,9 +173,9 @@ final class SharedLoads {
     /**
      * Returns whether a waiting caller may use the value that another caller has loaded.
      *
-     * <p>A caller must not use the value of the first load that it waits for, and must read the cache again instead.
-     * That load began before the caller arrived. If the key was evicted between those two moments, the loaded value is
-     * outdated.
+     * <p>A caller may use only a load that began after the caller arrived. An earlier load can be outdated: the load
+     * reads the old value, the key is evicted, and only then does the caller arrive. The first load that a caller waits
+     * for was already running, so after that load the caller reads the cache again.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;

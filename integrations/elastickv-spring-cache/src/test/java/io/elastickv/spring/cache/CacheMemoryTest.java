@@ -77,8 +77,8 @@ class CacheMemoryTest {
 
         await().atMost(PATIENCE)
                 .until(() -> started.get() >= 25 || writes.get(399).isDone());
-        // Puts are skipped once 80 MB are stored, so 20 MB remain. An eighth of that may be written before the next
-        // memory check, which is 25 values of 100 kB.
+        // The node stores 60 MB, and puts are skipped from 80 MB on, which leaves 20 MB. Writers may use an eighth of
+        // that, 2.5 MB, before the next memory check. That is 25 values of 100 kB.
         assertThat(started.get()).isLessThanOrEqualTo(25);
     }
 }

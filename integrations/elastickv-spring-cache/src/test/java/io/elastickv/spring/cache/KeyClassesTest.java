@@ -57,8 +57,9 @@ class KeyClassesTest {
     }
 
     /**
-     * A key whose {@code equals} compares the trimmed text, which is computed lazily and cached. Once the cache field
-     * is set, either of the two fields alone is enough to make a copy equal the key.
+     * A key with redundant fields. Its {@code equals} compares the trimmed text, which is computed on first use and
+     * kept in {@code trimmed}. A copy that has only {@code text} equals the key, and so does a copy that has only the
+     * computed {@code trimmed}.
      */
     private static final class Trimmed {
         final String text;

@@ -229,9 +229,9 @@ public final class ElastickvSession implements Session {
      * <p>The new session receives none of the changes that the other request has saved. The other request may have been
      * a login. Copying its data would give that login to anyone who knows the old session ID (session fixation).
      *
-     * <p>The new session also omits each attribute that the other request has changed or removed, unless this request
-     * has changed the attribute too. The other request may have been a logout, and keeping the old value could undo
-     * that logout.
+     * <p>The other request may also have been a logout, which the new session must not undo. The new session therefore
+     * drops each attribute that the other request has changed or removed. Attributes that this request has changed
+     * itself are always kept.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

@@ -51,9 +51,9 @@ record SessionState(
     SessionState withAccessImpliedBy(Optional<Instant> expiresAt) {
         Instant implied = expiresAt.map(end -> end.minus(maxInactive)).orElse(accessed);
         Instant latest = latestAccessWithoutRewrite();
-        // The derived time can be too late. For example, one request postpones the expiry using the old timeout, while
-        // another request stores a shorter timeout. Subtracting the shorter timeout from that expiry then yields too
-        // late a time. Cap the result at "latest".
+        // Cap the derived time, because it is wrong if the timeout has just changed. For example, a request at 12:00
+        // uses the old timeout of 30 minutes, and postpones the expiry to 12:30. A concurrent request shortens the
+        // timeout to 5 minutes. The derived access time is then 12:25 instead of 12:00.
         return implied.isAfter(accessed) ? withAccessed(implied.isAfter(latest) ? latest : implied) : this;
     }
 

@@ -120,8 +120,9 @@ final class SessionStorage {
             postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
             return;
         }
-        // rewriteAccess writes nothing if a concurrent request has just stored a slightly earlier access time. The
-        // expiry must still reflect this request's access, so postpone the expiry.
+        // The stored access time can still be earlier than this request's access. That happens if a concurrent request
+        // has just stored its own time, which rewriteAccess considered recent enough. In that case, postpone the expiry
+        // so that the timeout counts from this request's access.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
                 .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
         session.accessSaved(value);

@@ -9,11 +9,14 @@ package io.elastickv.status.internal;
  * <p>With each load report, the cluster updates its average as {@code average = decay * previous + (1 - decay) * rate}.
  * This class knows two consecutive averages, and solves the equation for {@code rate}.
  *
- * <p>The estimate depends on how many load reports arrived between two samples. That number is unknown, because the
- * nodes report only roughly once per second. This class assumes the smallest possible number.
+ * <p>The cluster updates its average once for each load report, and nodes report only roughly once per second. This
+ * class therefore cannot know exactly how many updates lie between two samples. It assumes the fewest updates that are
+ * possible in the elapsed time.
  *
- * <p>Steady traffic and pauses are estimated correctly. A change in traffic can look larger than it is, but only for
- * the second in which it happens. This class is not thread-safe.
+ * <p>The estimate is correct for steady traffic and for pauses. When the traffic rises or falls, the estimate can
+ * exaggerate the change for one second.
+ *
+ * <p>This class is not thread-safe.
  */
 final class RateEstimator {
 
@@ -46,9 +49,9 @@ final class RateEstimator {
     void update(double sample, double seconds) {
         double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
         double decay = Math.exp(-reports / AVERAGING_SECONDS);
-        // Skip a sample that says nothing about the rate. If the average is unchanged, no new load report has arrived.
-        // If the average has dropped much faster than it can decay, a node has left its slots out of a report. A node
-        // does that once, when a hot spot begins.
+        // Skip two kinds of sample that say nothing about the rate. An unchanged average means that no new load report
+        // has arrived. An average that has dropped much faster than the decay allows means that a report was
+        // incomplete. When a hot spot begins, a node leaves its slots out of one report.
         skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
             double estimate = (sample - decay * average) / (1 - decay);
