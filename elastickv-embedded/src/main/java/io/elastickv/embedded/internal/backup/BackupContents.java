@@ -49,8 +49,9 @@ final class BackupContents {
     /**
      * The keys whose expiry time a transaction was about to change, but the transaction had not committed.
      *
-     * <p>An export writes such a key to the file even if the key has expired, because the transaction might have
-     * extended the key's lifetime. The transaction did not commit, so {@link #forEach} skips the key if it has expired.
+     * <p>For example, a transaction is about to extend a key's lifetime, and the old expiry time passes. The export
+     * cannot tell whether the transaction will commit, so it writes the expired key to the file. If the transaction did
+     * not commit, the old expiry time applies, and {@link #forEach} skips the key.
      */
     private final Set<Bytes> notExtended = new HashSet<>();
 
@@ -125,9 +126,9 @@ final class BackupContents {
     }
 
     /**
-     * Returns a time from which a restored cluster may derive the fencing tokens of locks, in milliseconds since 1970.
-     * A later time gives a larger token. From the returned time on, every new token is larger than all tokens from
-     * before the backup.
+     * Returns the time from which a restored cluster can safely continue issuing fencing tokens, in milliseconds
+     * since 1970. A lock's fencing token is derived from the time. A token derived from the returned time or a later
+     * time is larger than every token issued before the backup.
      */
     long millisAboveTokens() {
         return millisAboveTokens;

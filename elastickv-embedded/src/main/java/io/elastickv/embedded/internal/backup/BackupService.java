@@ -193,8 +193,9 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     /**
-     * Returns whether the disk has room for the temporary file of a scan. The size of the file is not known in advance.
-     * The heap size serves as an estimate, because the snapshot of a map has to fit into the heap.
+     * Returns whether the disk has room for the temporary file of a scan. The file's size is not known in advance, so
+     * this method assumes that the file is as large as the maximum heap. The heap is a useful bound, because a scan
+     * produces a snapshot of a map, and that snapshot has to fit into the heap.
      */
     private boolean hasRoomForScan() {
         Path data = node.dataDirectory;

@@ -118,8 +118,9 @@ final class CutTaker {
      * The time at which this export has used up three quarters of its timeout. Shards normally serve the oldest export
      * first, but from this time on, they serve this export last.
      *
-     * <p>Serving late exports last helps when the cluster is overloaded with exports. If the oldest export always went
-     * first, each export would get its turn just before its timeout. No export would have enough time left to finish.
+     * <p>Serving an export last when it is close to its timeout helps if too many exports are waiting. Suppose that the
+     * oldest export always went first. Each export would then wait until it was the oldest, which under overload is
+     * just before its timeout. No export would have enough time left to finish.
      */
     private long lateNanos;
 
@@ -179,8 +180,9 @@ final class CutTaker {
     }
 
     /**
-     * Returns whether the last attempt failed only because another export or a checkpoint was using a shard. A refusal
-     * has no error code, so this method recognizes the refusal texts of all releases.
+     * Returns whether the last attempt failed only because another export or a checkpoint was using a shard. A shard's
+     * refusal carries no error code, so this method searches the refusal's text. The search must match the wording of
+     * every Elastickv release.
      *
      * <p>The {@link CutQueue} normally prevents such collisions. They still happen if a leader change has discarded the
      * queue, or if nodes run cluster version 2, which does not use the queue.
@@ -213,8 +215,9 @@ final class CutTaker {
 
     private @Nullable Cut attemptInTurn(long export, long freezeMillis, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
-        // An end request can end either an export or the export's turn in the queue. The export must continue after its
-        // turn has ended, so give the turn a different ID.
+        // This export needs two IDs: one for the export itself, and one for its turn in the queue of exports. The
+        // request that ends an export is also used to end a turn. With a single ID, ending the turn would end the
+        // export too.
         long turn = ~export;
         while (true) {
             Map<ShardRoute, String> leaders = awaitLeaders(export, deadlineNanos);

@@ -34,8 +34,8 @@ final class Exporter {
     private static final int ATTEMPTS = 3;
 
     /**
-     * The longest wait for all shards to have a leader. If the export's timeout is longer, the remaining time is left
-     * for transferring the data.
+     * The longest time that an export waits for all shards to have a leader. The limit applies even if the export has a
+     * much longer timeout, because that timeout is meant for transferring the data.
      */
     private static final long CUT_NANOS = 20_000_000_000L;
 

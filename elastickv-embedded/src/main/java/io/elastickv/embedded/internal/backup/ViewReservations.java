@@ -14,8 +14,9 @@ import java.util.Map;
  */
 final class ViewReservations {
     /**
-     * How long an export's reservation of a shard lasts. Long before this time has passed, the exporting node either
-     * renews the reservation or asks the shard to pause its writes.
+     * How long a shard stays reserved for an export unless the exporting node renews the reservation. A healthy
+     * exporting node acts much sooner: it either renews the reservation, or uses the reservation by asking the shard to
+     * pause its writes.
      */
     static final long RESERVED_NANOS = 2_000_000_000L;
 

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  *       recognizes a directory or file even if a different path leads to it.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
- *   <li>A process that takes over the directory first replaces a marker file (see {@link #mark}). The old owner calls
- *       {@link #check} to notice the replacement. A check before each write keeps the old owner from changing the new
- *       owner's files. A successful check after a sync proves that the data reached the disk before any takeover, so
- *       the next owner will read that data.
+ *   <li>If the lock is lost anyway, the old owner notices the takeover. Every new owner first replaces a marker file
+ *       (see {@link #mark}), and {@link #check} fails once that file has been replaced. The owner checks before each
+ *       write, so that it does not change a new owner's files. The owner also checks after each sync. If that check
+ *       passes, no takeover has happened yet, so any later owner will see the synced data.
  * </ul>
  *
  * <p>Thread-safe.

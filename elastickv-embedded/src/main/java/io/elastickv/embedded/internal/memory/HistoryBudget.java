@@ -23,9 +23,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * The size limit of a shard's watch history is set to this fraction of the memory that is available for the
-     * history. The available memory can then shrink a little without a change of the limit. Changes should be rare,
-     * because each change costs a log entry.
+     * The fraction of its available memory to which a shard's watch history is limited. For example, with 100 MB
+     * available, the limit is 85 MB. The margin lets the available memory shrink a little before the limit has to
+     * change. Every change of the limit costs a log entry.
      */
     private static final double TARGET = 0.85;
 

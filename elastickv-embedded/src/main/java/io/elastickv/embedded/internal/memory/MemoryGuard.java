@@ -137,9 +137,9 @@ public final class MemoryGuard {
     }
 
     /**
-     * Returns the node's memory capacity, which is the smaller of the node's memory limit and the heap size. The caller
-     * derives from the capacity how much memory the watch history (the recent changes kept for watches) may use. The
-     * heap size matters even with off-heap storage, because the history's index is on the heap.
+     * Returns the amount of memory from which the budget for watch history (the recent changes kept for watches) is
+     * calculated. The amount is the node's memory limit or the heap size, whichever is smaller. The heap size matters
+     * even with off-heap storage, because the history's index is on the heap.
      */
     public long historyCapacityBytes() {
         return Math.min(limitBytes, heapBytes);
@@ -148,9 +148,9 @@ public final class MemoryGuard {
     /** Returns about how many more bytes can be stored before the node is full. Call it on the polling thread. */
     public long headroomBytes() {
         MemoryRoom room = room(0);
-        // Once the process has come near its memory limit, its size no longer shows how much space is free. Deleting
-        // entries may not shrink the process, although new entries can reuse the space. So compare the bytes stored now
-        // with the bytes stored when the process came near the limit (ceilingBytes).
+        // Deleting entries frees space for new entries, but may not shrink the process. A process that has once been
+        // nearly full can therefore look full although it has room. For such a process, ceilingBytes holds the amount
+        // of data that was stored when it was nearly full. The free space is ceilingBytes minus the data stored now.
         long inProcess =
                 ceilingBytes == Long.MAX_VALUE ? room.process().freeBytes() : ceilingBytes - storedBytes.getAsLong();
         return Math.min(inProcess, room.heap().freeBytes());
@@ -201,8 +201,9 @@ public final class MemoryGuard {
             return new MemoryRoom(true, heap, Pool.UNLIMITED);
         }
         long high = (long) (HIGH * limitBytes);
-        // The application itself may use most of the process's memory. Even then, allow the store a small amount of
-        // data (the fraction NEGLIGIBLE of the limit), as long as the process stays below the fraction CRITICAL.
+        // The application itself may use so much memory that no room is left for the store. Even then, let the store
+        // hold data up to 5 % of the memory limit (NEGLIGIBLE). This allowance ends when the whole process reaches 95 %
+        // of the limit (CRITICAL).
         long forSmallStore = (long) Math.min(NEGLIGIBLE * limitBytes - stored, CRITICAL * limitBytes - used);
         return new MemoryRoom(true, heap, new Pool(Math.max(high - used, forSmallStore), high));
     }

@@ -404,10 +404,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // Close the connections to the cluster, so that the peers treat this failed node as down. After
-            // replaceDeadNodesAfter, the peers rebuild the node's replicas elsewhere. A node that is not in a cluster
-            // yet must keep its connections instead. The other nodes that are forming the cluster need to learn of the
-            // failure.
+            // This node belongs to a cluster, so close its connections. The peers then treat the failed node as down,
+            // and rebuild its replicas elsewhere after the time replaceDeadNodesAfter. A node that fails while the
+            // cluster is still forming stays connected, so that the other nodes can learn of the failure.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }

@@ -29,8 +29,8 @@ public final class MajorityClock implements LongSupplier {
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The times of the two other members between which this node's time would be the median. For example, if two other
-     * members show 12:00:01 and 12:00:03, these times are the bounds. Each bound is stored as an offset from this
+     * The range in which this node's time is the median of all members' times. For example, if the two other members
+     * show 12:00:01 and 12:00:03, the range is from 12:00:01 to 12:00:03. Both bounds are stored as offsets from this
      * node's monotonic clock, in milliseconds.
      */
     private record Bounds(long earlier, long later) {}

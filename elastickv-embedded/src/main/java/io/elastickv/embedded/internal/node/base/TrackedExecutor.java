@@ -108,7 +108,8 @@ public final class TrackedExecutor implements Executor {
             closed = true;
             waiting = List.copyOf(unstarted);
         }
-        // A target executor that has been shut down drops its queue, so waiting for these tasks could be futile.
+        // Run the unstarted tasks on this thread instead of waiting for them. The executor to which they were submitted
+        // may have been shut down, and would then never run them.
         for (Task task : waiting) {
             try {
                 task.run();

@@ -19,8 +19,9 @@ final class ShrinkDetector {
     private static final int REMAINING_DIVISOR = 4;
 
     /**
-     * Freeing disk space is postponed while a mass deletion is in progress. A deletion counts as in progress while the
-     * data keeps shrinking by more than 1/64 of its peak size per waiting period.
+     * Defines when a mass deletion is over, so that its disk space can be freed. The detector waits for a period
+     * without a significant drop in the data's size. A drop is significant if it exceeds 1/64 of the peak size, and
+     * each such drop restarts the wait.
      */
     private static final int PROGRESS_DIVISOR = 64;
 

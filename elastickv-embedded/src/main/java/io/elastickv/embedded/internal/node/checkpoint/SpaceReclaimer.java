@@ -18,19 +18,19 @@ import java.util.Map;
  *
  * <ul>
  *   <li>The replica's data has shrunk ({@link ShrinkDetector}).
- *   <li>The replica's entries keep the node's shared log from shrinking, although the log is too large and receives
- *       hardly any writes ({@link IdleLogDetector}).
+ *   <li>The log that the node's replicas share is too large and nearly idle ({@link IdleLogDetector}), and this replica
+ *       still has entries in the log files that should be freed.
  * </ul>
  *
- * <p>When a replica starts to reclaim disk space, it notes the index of its last applied log entry. This index is
- * called the <em>target</em>. The replica has finished when it has deleted all checkpoints older than the target, and
- * its log up to the target.
+ * <p>A replica reclaims disk space up to a fixed log index, called the <em>target</em>. The target is the last entry
+ * that the replica had applied when it started reclaiming. For example, with target 500, the replica is finished once
+ * it has deleted its log up to entry 500 and all checkpoints from before that entry.
  *
  * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged. Both
  * checkpoints may contain deleted data, so freeing the space takes two new checkpoints.
  *
- * <p>An idle replica cannot simply write two new checkpoints. Each checkpoint needs its own log index, and an idle
- * replica's log does not advance.
+ * <p>A replica that receives no writes cannot write two different new checkpoints. A checkpoint is identified by the
+ * index of the last applied log entry, and without writes that index stays the same.
  *
  * <p>How an idle replica frees disk space depends on its Raft group:
  *
@@ -147,8 +147,8 @@ final class SpaceReclaimer {
      * should be freed still contain entries that the replica has already applied.
      */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
-        // Return false while a compaction of the replica's log is being written to disk, because that compaction may
-        // already free the files. During a compaction, the replica and the log report different first indexes.
+        // The two first indexes differ while a compaction of the replica's log is still being written to disk. Return
+        // false during that time, because the compaction may be enough to free the files.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
                 && status.firstIndex() <= status.appliedIndex();

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  * Tracks the progress of other nodes that are fetching a snapshot of a replica on this node. A snapshot is a checkpoint
  * (the replica's state on disk) that is sent to another node. Thread-safe.
  *
- * <p>Sending a large snapshot takes minutes, so a caller that waits for the receiver must know whether the transfer is
- * advancing. However, no progress is reported while this node writes the checkpoint, or while the receiver loads the
- * checkpoint. Each of these two phases is assumed to be advancing for a limited time. This <em>time allowance</em>
- * grows with the checkpoint's size.
+ * <p>Sending a large snapshot takes minutes, so a waiting caller needs to tell a slow transfer from a stalled one.
+ *
+ * <p>Two phases of a snapshot transfer report no progress: this node writing the checkpoint, and the receiver loading
+ * it. Each phase therefore gets a <em>time allowance</em>, which grows with the checkpoint's size. The phase counts as
+ * stalled only when its allowance is used up.
  */
 public final class StateReaders {
 

@@ -24,12 +24,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>The leader promotes the learner to a voter.
  * </ul>
  *
- * <p>The lost member is removed before its replacement becomes a voter, so the number of votes needed for a majority
- * never rises. The lost member also stays a voter no longer than necessary.
+ * <p>The leader removes a lost member before promoting its replacement, so that the majority never gets larger. For
+ * example, a group of three voters needs two votes. Promoting first would give the group four voters, which need three
+ * votes. Removing first also takes the vote away from the lost member as early as possible.
  *
- * <p>Learners are temporary. A group has a learner only while a lost member is being replaced or {@code addReplica} is
- * running. A learner that has caught up is promoted to a voter. If a learner loses its own data directory, the leader
- * first adds a replacement on the same node and then removes the learner.
+ * <p>Learners are temporary: each learner is promoted to a voter once it has caught up. A group has a learner only
+ * while a lost member is being replaced or {@code addReplica} is running.
+ *
+ * <p>A learner can lose its data directory too. The leader then adds a second learner on the same node, and afterwards
+ * removes the first learner.
  */
 final class ChangePlanner {
 
@@ -183,8 +186,9 @@ final class ChangePlanner {
      * <p>A node normally creates its replica of the new shard when it applies the parent shard's split entry. A lagging
      * node may skip that entry by installing a later snapshot, and then creates no replica.
      *
-     * <p>The leader suspects a missed split if a node is reachable but its replica has never responded. Only the node
-     * itself knows whether the replica is really missing.
+     * <p>The leader cannot see whether a node has missed the split. The leader therefore sends a request to every node
+     * that is reachable but whose replica has never responded. The node then checks whether the replica is really
+     * missing.
      *
      * @param first the shard's configuration at the time of the split
      */

@@ -58,9 +58,9 @@ final class ChunkTransfer {
     private static final int CATCH_UP_PARTS = 8;
 
     /**
-     * The approximate number of steps in which the progress text counts the bytes sent. The count is rounded to these
-     * steps so that a transfer produces few different texts. The merge's coordinator (the placement driver) detects
-     * progress by comparing the texts, and can remember only a limited number of them.
+     * Limits how many different progress texts a transfer produces. The text shows the bytes sent, rounded down to a
+     * multiple of 1/1,000 of the total size. The merge's coordinator (the placement driver) treats a text that it has
+     * not seen before as progress, and can remember only a limited number of texts.
      */
     private static final int PROGRESS_STEPS = 1_000;
 
@@ -206,12 +206,14 @@ final class ChunkTransfer {
     }
 
     /**
-     * Makes the source shard give up the slots if little data remains to be sent, and abandons the transfer otherwise.
-     * Once given up, the slots are unavailable until the remaining data has arrived.
+     * Decides whether the transfer can finish. To finish, the source shard gives up the slots, which are then
+     * unavailable until the remaining data has reached the target shard. If little data remains, this method accepts
+     * that outage. If too much remains, this method abandons the transfer.
      */
     private void giveIfSmall(long remainingBytes) {
-        // Allow slightly more than mostBytes. If mostBytes has its smallest setting, one value of the maximum size
-        // already exceeds mostBytes. A single write of such a value must not make the transfer fail.
+        // The limit for the remaining data is mostBytes plus a margin. At its smallest setting, mostBytes is too small
+        // for a single value of the maximum size. Without the margin, one write of such a value would abort the
+        // transfer.
         if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
             give();
         } else {
@@ -301,9 +303,9 @@ final class ChunkTransfer {
 
     private void retry(String why) {
         problem = why;
-        // The target shard may have a new leader, so look the leader up in this node's replica of the target shard.
-        // This node cannot count on being told. The merge's coordinator tells only the source shard's current leader,
-        // and this node may have lost that leadership.
+        // The target shard may have a new leader, so ask this node's replica of the target shard who leads it. The
+        // merge's coordinator also reports the target's leader, but only to the leader of the source shard. This node
+        // may no longer be that leader.
         String leader = context.owners().leaderOf(target.shard());
         if (leader != null) {
             target = target.at(target.shard(), leader);

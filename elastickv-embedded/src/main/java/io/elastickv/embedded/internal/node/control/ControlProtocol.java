@@ -257,8 +257,8 @@ public final class ControlProtocol extends ControlClient {
     }
 
     /**
-     * Returns the log index up to which a member certainly has all entries. If the member has lost data, this index can
-     * be lower than the index that the member once acknowledged.
+     * Returns the log index up to which a member is certain to still have all entries. Normally, the result is the
+     * highest index that the member has acknowledged. The result can be lower if the member has lost data since then.
      *
      * @param lost whether the member's data directory was lost
      */

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The replica is a voter.
  *   <li>The replica has responded to the leader since the polling began.
- *   <li>The replica has all entries that the leader's log held when the leader first answered the readiness check.
+ *   <li>The replica has caught up to the leader's last log index, as reported in the leader's first response to the
+ *       readiness check.
  * </ul>
  *
  * <p>The log index that the replicas must reach stays fixed during a check. While writes continue, a follower could

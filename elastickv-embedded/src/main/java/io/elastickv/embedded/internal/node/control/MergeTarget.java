@@ -78,9 +78,9 @@ final class MergeTarget {
             } else if (decoded instanceof AbsorbSlots slots) {
                 propose(shard, command, answer, host -> check(host, slots), ABSORBED);
             } else if (decoded instanceof GiveSlots) {
-                // Here this node acts as the leader of the merge's source shard, not of the target shard. The sender
-                // has finished copying the slots, but is no longer the source shard's leader. So the sender asks this
-                // node to propose the command that gives up the slots.
+                // Unlike the other commands, GiveSlots is for the merge's source shard, and this node is that shard's
+                // leader. The sender is a former leader of the source shard that has finished copying the slots. The
+                // sender can no longer propose commands itself, so this node proposes the command on its behalf.
                 propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
             } else if (decoded instanceof DiscardCopy) {
                 propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
@@ -127,8 +127,9 @@ final class MergeTarget {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
         }
         if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
-            // Both attempts are from the same Raft term, so the same sender has abandoned its earlier attempt. Accept
-            // the new attempt at once, because the source shard may already have stopped serving the slots.
+            // The new attempt and the unfinished copy have the same Raft term, so they come from the same leader. That
+            // leader has given up its earlier attempt and started again. Accept the new attempt at once, because the
+            // slots may already be unavailable until their data arrives.
             return null;
         }
         // The source shard has a new leader that wants to restart the copy, but the former leader may still be sending.

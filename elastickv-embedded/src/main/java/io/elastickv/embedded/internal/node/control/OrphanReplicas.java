@@ -49,9 +49,9 @@ final class OrphanReplicas {
      * Records a report that {@code node} has an orphan. An orphan is a replica that looks for a leader but is not a
      * member of the group.
      *
-     * <p>Returns true when the orphan has been reported for {@link #ORPHAN_AFTER_NANOS}, and the timer then starts
-     * again. A result of true tells the caller to exclude the orphan from the group. Once {@link #told} has recorded
-     * the exclusion, the result is always false.
+     * <p>Returns true if the caller should now exclude the orphan from the group. That is the case once the reports
+     * have continued for {@link #ORPHAN_AFTER_NANOS}. The result is true again after each further such period, until
+     * the caller confirms the exclusion through {@link #told}.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
@@ -67,9 +67,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the group has committed a configuration that excludes the leftover replica on {@code node}. That
-     * node will now delete the replica. Until then, {@link #isLasting} returns false for the replica, so that the
-     * replica is not excluded a second time.
+     * Records that the group has committed the exclusion of the leftover replica on {@code node}. The node may keep
+     * reporting the replica until the node has deleted it. {@link #isLasting} returns false for those reports, so that
+     * the replica is not excluded a second time.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -154,9 +154,9 @@ public final class ReadinessCheck {
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
-        // If the cluster needs all its nodes to reach the wanted number of replicas, every node should have a replica.
-        // Require that only if automatic placement is on, because otherwise a missing replica is not created
-        // automatically.
+        // With three nodes and three wanted replicas, for example, every node should have a replica of each group. A
+        // node without one is then not ready. Apply this rule only if automatic placement is on, because otherwise
+        // nothing would create the missing replica.
         boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()

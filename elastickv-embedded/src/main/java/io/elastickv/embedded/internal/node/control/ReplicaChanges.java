@@ -396,9 +396,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node was asked for a new replica, but answered with the ID of an old replica that it still holds. Do
-            // not add the old replica, because it may have been a member of the group before. The node will delete the
-            // old replica when it receives the group's current configuration.
+            // The node did not create a new replica. Instead, it answered with the ID of an old replica that it still
+            // holds. The old replica may be a former member of the group, so it must not be added. The node deletes the
+            // old replica once it receives the group's current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

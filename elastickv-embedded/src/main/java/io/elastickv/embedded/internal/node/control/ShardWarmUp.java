@@ -142,9 +142,9 @@ public final class ShardWarmUp {
     }
 
     /**
-     * Returns the keys for the warm-up. Their slots all lie close to the points at which the scratch shard is split.
-     * Keeping the slots close together means that only a few maps are needed, because a shard uses one off-heap map for
-     * each range of slots that has keys.
+     * Returns the keys for the warm-up. A shard creates one off-heap map for each range of slots that has keys. To keep
+     * the number of maps small, all keys lie in a few narrow ranges, around the slots at which the warm-up splits its
+     * shard.
      */
     private static List<byte[]> keys() {
         List<byte[]> keys = new ArrayList<>();

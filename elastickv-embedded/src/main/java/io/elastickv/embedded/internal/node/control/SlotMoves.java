@@ -40,9 +40,9 @@ public final class SlotMoves {
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
-     * A placeholder for the expected epoch (the version of a shard's slot ownership) in a {@link GiveSlots} command. No
-     * shard ever has this epoch. The placeholder is used when the slots are already given away, and the command object
-     * merely describes which slots to send.
+     * A dummy value for the expected epoch (the version of a shard's slot ownership) in a {@link GiveSlots} command. No
+     * shard ever has this epoch. The value is for a {@code GiveSlots} object that only lists the slots whose data must
+     * be sent, after the shard has already given those slots away.
      */
     private static final long NO_EPOCH = -1;
 
@@ -62,9 +62,9 @@ public final class SlotMoves {
      * @param pieceBytes the preferred amount of data in one log entry. Before cluster version 3, this is also the
      *     preferred amount of data that one merge step moves
      * @param chunkBytes the preferred size of a chunk from cluster version 3 on
-     * @param mostBytes limits the data to be sent while slots are unavailable. The source shard gives up the slots only
-     *     if at most this much of their data is still unsent. Before cluster version 3, all data is sent after the
-     *     slots are given up, so a slot above this size cannot be moved
+     * @param mostBytes the maximum amount of data that may still be unsent when the source shard gives up the slots.
+     *     The slots are unavailable until that data has arrived. Before cluster version 3, no data is sent in advance,
+     *     so a slot larger than this limit cannot be moved
      * @param sessionsBytes the maximum size of the results that the shard's client sessions keep for retries. Every
      *     merge step sends these results along with the slots' data
      * @param commandBytes the maximum size of a log entry and of a message
@@ -160,9 +160,9 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Cluster version 1 requires all data of a merge step to fit into one log entry, and this method cannot
-            // guarantee that. Writes that are not applied yet could add large values after the slots are measured. So
-            // merges have to wait for version 2.
+            // Merges need cluster version 2. In version 1, all data of a merge step must fit into one log entry.
+            // Measuring the slots now cannot guarantee a fit, because later writes could add large values before the
+            // slots move.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -308,9 +308,9 @@ public final class SlotMoves {
         ShardStateMachine machine = host.stateMachine();
         if (!version.isAtLeast(ClusterVersion.SECOND)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
-            // This node assumes cluster version 1, but the merge step is too large for that version. If the node has
-            // just started, it may not have learned of a later version yet. The data could be far too large to read
-            // onto the heap, so ask the caller to retry later.
+            // The slots' data does not fit into one log entry, as cluster version 1 requires. Do not read the data,
+            // which could overflow the heap. Ask the caller to retry later: a node that has just started assumes
+            // version 1 until it learns the cluster's real version.
             answer.accept(Answer.later(
                     "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
             return;

@@ -135,9 +135,10 @@ public final class Identities {
     }
 
     /**
-     * Accepts a member's new, empty data directory as the replacement of the member's lost directory. {@code hello} is
-     * the message in which the member describes itself. The new directory counts as empty if the message contains no
-     * {@link ClusterLayout}, because the directory has then never been part of a cluster.
+     * Accepts a member's new, empty data directory in place of the directory that the member has lost.
+     *
+     * <p>The member describes its new directory in {@code hello}. If {@code hello} contains a {@link ClusterLayout},
+     * the directory has been part of a cluster before. Such a directory is not empty, and is not accepted.
      *
      * @param heardOfFormer whether the member still appears to be running with its old directory. If true, the new
      *     directory is not accepted

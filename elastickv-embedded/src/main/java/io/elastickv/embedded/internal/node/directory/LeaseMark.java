@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
  * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time. The promise
  * must be kept even if the replica's node restarts.
  *
- * <p>A node that restarts with leader leases enabled keeps its promises, because its replicas refuse to vote for a
- * while after the start. A node that restarts with leases disabled lacks this protection, and must instead wait at
- * startup until its promises have expired. The marker file tells that node that its previous run used leases.
+ * <p>The marker file matters when leader leases are turned off during a restart. With leases on, replicas refuse to
+ * vote for a while after each start, which lets earlier leases expire. With leases off, replicas may vote at once. So
+ * if a node with leases off finds the marker file, it delays its startup until the earlier leases have expired.
  */
 public final class LeaseMark {
 
@@ -27,9 +27,9 @@ public final class LeaseMark {
      * The longest possible leader lease under any settings. During a lease, a replica has promised its leader not to
      * vote for another candidate.
      *
-     * <p>After a restart, a node honors its earlier leases only for this long. If a later release granted longer
-     * leases, a restarted node of this release could vote too early. A later release may therefore use longer leases
-     * only once all nodes know the higher limit.
+     * <p>A future release must not simply raise the maximum lease duration. A restarted node of this release waits only
+     * this long before voting, and could therefore break a longer lease. Longer leases are safe only once all nodes
+     * know the higher limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 
@@ -39,9 +39,9 @@ public final class LeaseMark {
      * Creates or deletes the marker file, which records that the node was started with leader leases. Call this method
      * after locking the data directory and before the node joins the cluster.
      *
-     * <p>If {@code leases} is true, the marker file is created. If {@code leases} is false and the file exists, this
-     * method blocks for {@code longestNanos} and then deletes the file. The wait lets the leases from before the
-     * restart expire.
+     * <p>If {@code leases} is true, this method creates the marker file. If {@code leases} is false, an existing marker
+     * file means that leases from before the restart may still be valid. This method then waits {@code longestNanos}
+     * for those leases to expire, and deletes the file.
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */

@@ -91,8 +91,9 @@ public final class Abandonment {
      * Starts periodic notices to the connected nodes. Each notice lists the clusters that this node has left. A
      * recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>The notices stop when this node enters a cluster, because nodes of other clusters can then no longer connect
-     * to this node. From then on, {@link OtherClusters} notifies the nodes that are still in an abandoned cluster.
+     * <p>The periodic notices are sent only while this node is in no cluster. Once this node is in a cluster again, it
+     * accepts no connections from members of the clusters that it has left. {@link OtherClusters} then notifies those
+     * members instead.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

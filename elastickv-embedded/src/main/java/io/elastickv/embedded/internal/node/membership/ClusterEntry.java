@@ -153,9 +153,9 @@ public final class ClusterEntry {
     /**
      * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses.
      *
-     * <p>The result is marked as incomplete if a node that is not in the list is contacting this node. The unlisted
-     * node suggests that the discovered addresses are out of date. The list could then be missing a whole cluster of
-     * which this node is already a member.
+     * <p>If a node contacts this node from an address that is not in the list, the list is probably out of date. This
+     * method then marks the list as incomplete, which keeps this node from founding a cluster. The missing addresses
+     * could belong to a cluster of which this node is already a member.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -261,7 +261,8 @@ public final class ClusterEntry {
                 layout -> threads.control(() -> joined.accept(layout)),
                 refused);
         joining = attempt;
-        // Busy shards move to a node as soon as the node has joined, so the node warms up before it asks to join.
+        // Warm up the JVM's shard code first, and only then ask to join. The cluster may move busy shards to this node
+        // as soon as it has joined.
         ShardWarmUp.runOnce(config, threads.splits(), () -> threads.soonAndWhile(POLL_MILLIS, attempt::poll));
     }
 
@@ -311,9 +312,9 @@ public final class ClusterEntry {
      * Returns the function with which a member of the cluster looks for further addresses of its peers. The result is
      * the user's discovery function, if one is configured.
      *
-     * <p>Without a discovery function, the result supplies those seed and join addresses at which {@code known} lists
-     * no member. A member may have moved to such an address, or may have it as a second address. If there are no such
-     * addresses, this method returns null.
+     * <p>Without a discovery function, the configured seed and join addresses are used instead. Addresses that
+     * {@code known} already records for a member are left out. The remaining addresses are worth trying, because each
+     * may be a member's new or second address. If no address remains, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

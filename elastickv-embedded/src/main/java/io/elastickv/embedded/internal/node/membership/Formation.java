@@ -71,8 +71,9 @@ final class Formation {
      * The number of calls to {@link #poll} that this node waits before offering to form a new cluster. The wait lets a
      * node that has lost its data find out that it is still a member of an existing cluster.
      *
-     * <p>About 400 ms are enough to hear from an existing cluster. The members try to contact this node at least every
-     * 300 ms. Within another 100 ms, this node asks the caller which cluster it belongs to.
+     * <p>Four polls take about 400 ms, which is enough to hear from an existing cluster. The cluster's members try to
+     * contact this node at least every 300 ms. At its next poll, at most 100 ms later, this node asks the contacting
+     * member about its cluster.
      */
     static final int LISTENING_POLLS = 4;
 
@@ -106,8 +107,8 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of nodes whose cluster has this node as a current or former member. Such a cluster has either
-     * removed this node, or knows this node with a different data directory. The addresses need not be seeds.
+     * The addresses of the nodes, seeds or not, whose cluster remembers this node. A cluster remembers this node in two
+     * cases: it has removed this node, or it still lists this node but with a different data directory.
      */
     private final Set<String> remembering = new TreeSet<>();
 

@@ -85,8 +85,9 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // The sender has the same node name as another process, and this node sends its periodic status only to
-                // that other process. This response is the sender's only way to get the status, so always include it.
+                // An empty name means that two running processes use the sender's node name. This node's periodic
+                // status messages go to the other process, and never reach the sender. So always put this node's status
+                // into the response.
                 responder.reply(own().encode());
                 return;
             }

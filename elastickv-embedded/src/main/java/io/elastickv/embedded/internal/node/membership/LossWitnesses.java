@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The node that received
  * the operator's request cannot decide alone, because that node may itself be cut off from the network.
  *
- * <p>Each surviving node normally reports which members it is connected to. A node of an older release (cluster version
- * 2) cannot send that report. For such a node, this class uses the node's status message, which shows the Raft groups
- * for which the node knows a leader.
+ * <p>The evidence normally comes from a report in which each surviving node lists the members that it is connected to.
+ * A node of an older release (cluster version 2) cannot send that report. For such a node, this class instead checks in
+ * the node's status message whether the node still knows a leader of an affected Raft group.
  *
  * <p>A known leader can disprove the claim that certain nodes are lost. Suppose that a Raft group has no majority
  * without those nodes. If the nodes were really lost, the group could have no leader. So if a surviving node knows a
@@ -93,9 +93,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // A node's status message lists two kinds of Raft groups: groups that the node leads, and groups for
-                // which the node knows no leader. Suppose that the node has a replica of a group but does not list the
-                // group. Then the node must know that another node leads the group.
+                // Find out whether the node knows a leader of this replica's group. If the node is the leader, its
+                // status message says so. If the node knows no leader, the message says that too. So if the message
+                // does not list the group, the node is following another leader.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

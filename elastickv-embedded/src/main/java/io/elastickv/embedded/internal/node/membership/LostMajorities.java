@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * Coordinates the recovery from a lost majority. For each affected group, this class finds the most complete surviving
  * replica and restarts the group from that replica. Only an operator starts a recovery. Thread-safe; the methods block.
  *
- * <p>A group's majority counts as lost only after every node of the cluster is accounted for. Each node must either
- * respond or be declared lost by the operator. Any silent node might host the group, because the group might have moved
- * to that node without the knowledge of the old replicas.
+ * <p>A recovery starts only if every node of the cluster has either responded or been declared lost by the operator. It
+ * is not enough to ask the nodes that are known to hold a group's replicas. The group may have moved to other nodes
+ * without the old replicas knowing, and may still exist on a silent node.
  */
 public final class LostMajorities {
 
@@ -263,8 +263,8 @@ public final class LostMajorities {
      * remaining voters that may have lost unsynced entries.
      *
      * <p>A remaining majority is not always enough. For example, take three voters: A is gone, B may have lost unsynced
-     * entries, and C has a complete log. B and C are a majority. However, A may still have entries that B has lost, so
-     * B and C would wait for A forever.
+     * entries, and C has lost nothing. A and B may have committed an entry that C never received. If B has lost that
+     * entry, only A still has it. B and C therefore wait for A, and never elect a leader.
      */
     public static boolean canElect(int voters, int lost, int forgetful) {
         int quorum = voters / 2 + 1;

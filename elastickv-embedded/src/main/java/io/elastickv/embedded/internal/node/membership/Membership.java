@@ -231,8 +231,9 @@ public final class Membership implements Greeting.Members {
      *   <li>No shard has a reachable majority of replicas.
      * </ul>
      *
-     * <p>For example, this node is cut off if its cluster was founded by mistake and the initial members have left
-     * without reaching this node. See {@link Abandonment}.
+     * <p>For example, suppose that this node's cluster was founded by mistake, and the initial members have therefore
+     * left it (see {@link Abandonment}). If this node missed their notice, it stays behind in the cluster and is cut
+     * off.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();

@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *       in this node's discovery (the source of peer addresses).
  * </ul>
  *
- * <p>The node leaves its new cluster only if the old cluster is listed by the discovery or is serving requests. Without
- * this condition, a single forgotten node of a defunct cluster could make this node abandon the new cluster.
+ * <p>The old cluster must still be in use, because it might have been shut down for good. A single node of that cluster
+ * that was left running by accident must not make this node abandon the new cluster.
  */
 public final class OtherClusters {
 
@@ -104,9 +104,8 @@ public final class OtherClusters {
      *
      * <ul>
      *   <li>This node founded {@code own} with its current data directory.
-     *   <li>{@code other} knows this node with a different data directory. To count as this node, a member of
-     *       {@code other} must have the same name. The member must also have the same address, unless
-     *       {@code anyAddress} is true.
+     *   <li>{@code other} has a member with this node's name and address, but with a different data directory. If
+     *       {@code anyAddress} is true, the addresses are not compared.
      * </ul>
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {
@@ -145,9 +144,11 @@ public final class OtherClusters {
      *       {@code stranger}.
      * </ul>
      *
-     * <p>The request is sent through a temporary channel that belongs to no cluster, because nodes drop messages from
-     * members of other clusters. If this node has abandoned the queried node's cluster, this method also notifies the
-     * queried node of the abandonment.
+     * <p>{@code stranger} would drop a message from a member of this node's cluster. This method therefore sends its
+     * request through a temporary channel that belongs to no cluster.
+     *
+     * <p>If {@code stranger} is still in a cluster that this node has abandoned, this method also tells
+     * {@code stranger} that the cluster was abandoned.
      */
     private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(

@@ -220,9 +220,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // Check whether the cluster has removed this node: the node was in the old member list, but is not in the new
-        // one. Take the old list from disk, not from the previous update. If the node was removed while it was down, no
-        // update since the restart has listed the node.
+        // The cluster has removed this node if the node is in the old member list but not in the new one. The old list
+        // is the one that was stored on disk. Comparing with the previous update instead would miss a removal that
+        // happened while this node was down, because no update since the restart lists the node.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

@@ -212,9 +212,9 @@ public final class PlacementView {
 
     public void drain(String node, Duration timeout) {
         long deadlineNanos = deadline(timeout);
-        // A drain moves all replicas off a node, and is finished when the catalog (the cluster's metadata) no longer
-        // lists the node. However, an outdated local copy of the catalog, from before the node joined, does not list
-        // the node either. So also wait until the local copy has reached the revision in which the drain started.
+        // Start the drain, which moves all replicas off the node. Then wait until the node has disappeared from the
+        // local copy of the catalog (the cluster's metadata). A copy from before the node joined also lacks the node,
+        // and would end the wait too early. So the copy must be at least at the revision that started the drain.
         long revision = ByteBuffer.wrap(
                         ask(Kind.DRAIN, deadlineNanos, node).body().toByteArray())
                 .getLong();

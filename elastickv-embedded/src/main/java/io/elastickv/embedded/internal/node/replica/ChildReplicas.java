@@ -83,8 +83,9 @@ final class ChildReplicas {
      * Schedules {@code task} to run after the current entries of the shard {@code parent} have been submitted to the
      * log. Must be called on the event loop of {@code parent}.
      *
-     * <p>When a shard applies a split command, the node writes a log record that marks the split as committed. The
-     * record must reach the log after the shard's entries, including the entry with the split command.
+     * <p>The order of log writes matters during a split. The task writes a record that says "the split is committed".
+     * That record must come after the parent shard's entries in the log, including the entry that contains the split
+     * command.
      *
      * <p>Writing the "split is committed" record immediately could put it into the log before the split entry itself.
      * The event loop may apply an entry in the middle of an iteration, but passes its entries to the log only at the

@@ -109,8 +109,8 @@ public final class LeaderTracker implements GroupListener {
      * from other nodes. If the last known leader is reachable and reports that it still leads the shard, this node
      * keeps that leader. Otherwise this node forgets the leader.
      *
-     * <p>If this node kept a former leader in its route and the shard elected no new leader, nothing would ever correct
-     * the route. This node would then send requests to the former leader forever.
+     * <p>Forgetting a former leader matters if the shard elects no new leader. No report of a new leader would then
+     * arrive, and this node would send its requests to the former leader forever.
      */
     public void replicaGone(int shard) {
         ShardRoute route = router.route(shard);

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * replica is created. A replica is removed from the list before its data is deleted. If the deletion is interrupted,
  * the next startup completes the deletion.
  *
- * <p>Removing a replica from the list first ensures that a listed replica always has its data. A listed replica without
- * data would restart empty under its old identity. That would be unsafe if the replica had already voted or
- * acknowledged entries.
+ * <p>A replica must be removed from the list before its data is deleted. In the opposite order, a crash could leave a
+ * listed replica without data. That replica would restart as the same Raft member, but would have forgotten its votes
+ * and the entries that it had acknowledged.
  *
  * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
  * that thread starts.
@@ -131,9 +131,9 @@ public final class LocalReplicas {
         removal.finish(register.gone());
         List<ShardHost> made = createAll(register.held().held().keySet());
         try {
-            // Replaying a split may have created a replica of the new shard that is not in the saved replica list yet.
-            // The only record of that replica on disk is then the parent shard's log. Save the list now, before the
-            // parent shard is allowed to truncate its log.
+            // Recovery may have replayed a split, and thereby created a replica that the saved replica list lacks. Save
+            // the list now, before the shard that was split may truncate its log. Until the list is saved, the split
+            // entry in that log is the only record of the new replica on disk.
             register.save();
         } catch (RuntimeException e) {
             made.forEach(ShardHost::close);
@@ -263,9 +263,9 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is listed, but has never run. It was to get its initial state from a split, but this node
-            // skipped the split by installing a later snapshot of the parent shard. A replica that has never run has
-            // not voted or acknowledged an entry. It can therefore safely start empty under the same member ID.
+            // The replica is in the replica list, but has never run. A split should have started it, but this node
+            // installed a later snapshot of the parent shard and so never applied the split. Start the replica empty.
+            // Keeping its member ID is safe, because the replica has never voted or acknowledged an entry.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }

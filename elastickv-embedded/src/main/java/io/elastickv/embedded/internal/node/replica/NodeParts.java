@@ -137,8 +137,8 @@ public record NodeParts(
      * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
      * result if the cluster version does not support the command.
      *
-     * <p>This method takes the cluster version from the data directory. The version normally comes from the Raft group
-     * for cluster metadata (the catalog), but the same crash may have left that group without a leader.
+     * <p>This method reads the cluster version from the data directory, not from the catalog (the Raft group for
+     * cluster metadata). The crash that lost the writes may also have left the catalog without a leader.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND

@@ -129,9 +129,9 @@ final class ReplicaRegister {
     }
 
     /**
-     * Gives the local replica of {@code shard} a new identity in its Raft group, and returns the new member ID. The
-     * replica gets the {@link ReplicaKey} that a new replica would get if it were added in configuration
-     * {@code version}. The change is durable.
+     * Durably gives the local replica of {@code shard} a new identity in its Raft group, and returns the new member ID.
+     * The new {@link ReplicaKey} consists of this data directory's ID and {@code version}, the version of the Raft
+     * configuration in which the new identity first appears.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -209,9 +209,9 @@ final class ReplicaRegister {
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // The initial members of a split-off shard can elect a leader among themselves, so each of them must have the
-        // shard's data. If this replica never received the data from the parent shard, start it with an empty
-        // configuration. The replica then does not consider itself an initial member.
+        // A replica of a split-off shard may act as an initial member only if it has the shard's data. Otherwise the
+        // initial members could elect a leader without the data. So a replica that never received the data from the
+        // parent shard starts with an empty configuration, in which it is not a member.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

@@ -124,9 +124,9 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Before the new shard writes anything, record in the log that the split is committed. A restart
-                // replays the parent shard's log only as far as it is known to be committed. With this record, a
-                // restart that finds data of the new shard also replays the split that created the shard.
+                // Record in the log that the split is committed, before the new shard writes anything. After a restart,
+                // the parent shard replays only the entries that are known to be committed. Without the record, the
+                // node could find data of the new shard but not replay the split that created the shard.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

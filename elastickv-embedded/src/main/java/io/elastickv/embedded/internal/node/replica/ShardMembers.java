@@ -38,8 +38,8 @@ public final class ShardMembers {
     }
 
     /**
-     * Returns the version number that a shard's route stores along with the replica list from this configuration. A
-     * later configuration has a higher number.
+     * Returns a number that orders a shard's Raft configurations: a later configuration has a higher number. The
+     * shard's route receives the number with each list of replicas, to tell which list is newer.
      */
     static long epoch(Configuration configuration) {
         return 1 + configuration.version();

@@ -99,8 +99,8 @@ public final class ShardRecovery {
      * @param initial the members of the group before the first log entry, or {@link Configuration#EMPTY} for a replica
      *     that was added later
      * @param machine a state machine that is empty or was handed over by a split; holds the recovered state on return
-     * @param acceptMemoryLoss whether the group may continue without entries that no replica has any more; see
-     *     {@link LogLoss}
+     * @param acceptMemoryLoss whether the operator has accepted data loss. If true, the group may continue even though
+     *     all its replicas have lost some acknowledged entries; see {@link LogLoss}
      * @throws IllegalStateException if the state is lost and no other replica has it; the message names the file, the
      *     offset and the remedy
      */
@@ -146,9 +146,10 @@ public final class ShardRecovery {
     }
 
     /**
-     * Discards a group's data in the log, except for the Raft term and vote. The replica may have acknowledged some of
-     * the discarded entries. This method therefore also records that the replica may lack acknowledged entries of the
-     * terms up to {@code upToTerm}.
+     * Deletes a group's data from the log, and keeps only the Raft term and vote.
+     *
+     * <p>The deleted data may include entries that the replica has acknowledged to a leader. This method therefore
+     * marks the replica's log as possibly incomplete for all terms up to {@code upToTerm}.
      */
     static void forget(int group, NodeLog log, long upToTerm) {
         Waiting all = new Waiting();
@@ -162,12 +163,13 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>The replica needs a new member ID that the group's other members do not know. The other members have not
-     * agreed to their removal from the group, and must never accept messages from this replica again.
+     * <p>{@code alone} must list the replica under a new member ID. The group's other members do not know that they
+     * have been removed, and would still accept messages from the old ID. They must never accept a message from this
+     * replica again.
      *
-     * <p>The removed members may have committed entries that this replica lacks. This method therefore marks the
-     * replica's log as possibly incomplete. Because of the mark, the replica appends an entry that records the data
-     * loss when it first becomes the leader.
+     * <p>Continuing alone can lose data, because the other members may have committed entries that this replica never
+     * received. This method therefore marks the replica's log as possibly incomplete. When the replica first becomes
+     * the leader, it sees the mark and appends an entry that records the data loss.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -310,9 +312,10 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // No checkpoint was taken exactly where the log starts, so the members at that point are unknown. Use the
-        // members from the later checkpoint that was loaded. Raft would need the earlier members only to roll back
-        // entries that this checkpoint covers. Those entries are committed, so they are never rolled back.
+        // The members at the start of the log are unknown, because no checkpoint was taken at that index. The members
+        // from the loaded checkpoint, which is newer, are a safe substitute. Raft would need the older members only if
+        // it rolled the log back past that checkpoint. That never happens, because a checkpoint covers only committed
+        // entries.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
@@ -321,9 +324,9 @@ public final class ShardRecovery {
      * method uses the newest earlier checkpoint that lists members. If no such checkpoint exists, the result is
      * {@code initial}.
      *
-     * <p>A checkpoint without members comes from another replica that did not know the members. That replica would have
-     * learned the members from any membership change in the log. So there was no change, and the members from before
-     * the checkpoint still apply.
+     * <p>A checkpoint lists no members if it was fetched from a replica that did not know them. Such a replica cannot
+     * have applied a membership change, because every change lists all members. The members from an earlier checkpoint
+     * are therefore still valid.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {

@@ -90,8 +90,8 @@ public final class StorageUpkeep {
                 NativeHeap.trimIfWorthwhile();
             }
         } finally {
-            // Continue only until the next compaction is due, even if work remains. The next poll then resumes the work
-            // with a fresh list of shards, because shards may have been added or removed.
+            // If work remains, submit another run, unless the next compaction is due. In that case, leave the rest to
+            // the next poll. The poll uses a fresh list of shards, and so notices shards that were added or removed.
             if (more && !isCompactionDue()) {
                 submit(current, false);
             } else {
