@@ -103,8 +103,8 @@ final class Applying {
     }
 
     /**
-     * Applies the entries that were read from the log. The list is empty if the entries have been compacted, for
-     * example because a snapshot was installed in the meantime.
+     * Applies the entries that were read from the log. An empty list is ignored. For example, the list is empty if a
+     * snapshot replaced the entries during the read.
      */
     private void read(List<LogEntry> entries) {
         readingLog = false;

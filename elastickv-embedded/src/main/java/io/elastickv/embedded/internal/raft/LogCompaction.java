@@ -35,14 +35,13 @@ final class LogCompaction {
      * <ul>
      *   <li>If {@link GroupCheckpoints#keepOnlyNewest} has verified the newest checkpoint, the entries up to that
      *       checkpoint are discarded.
-     *   <li>Without a verified checkpoint, at least two checkpoints must be stored, and only the entries up to the
-     *       oldest checkpoint are discarded.
+     *   <li>If the newest checkpoint is unverified, only the entries up to the oldest checkpoint are discarded. If the
+     *       unverified checkpoint is the only one, nothing is discarded.
      *   <li>If an active follower still needs any of the entries to be discarded, the whole compaction is skipped.
      * </ul>
      *
      * @param pressing whether the log urgently has to stop growing. If true, entries are discarded even if followers
-     *     still need them. The newest checkpoint is then also used without verification, provided that it covers the
-     *     whole log.
+     *     still need them. In addition, a checkpoint that covers the whole log is trusted without verification.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();

@@ -38,8 +38,8 @@ public final class PendingReads {
     }
 
     /**
-     * Requests one read index for all reads that were added since the last call. This method calls {@code request} with
-     * a number, the context, which later identifies the answer to the request.
+     * Requests one read index for all reads that were added since the last call. {@code request} is called with an ID
+     * for the request, and the answer must carry the same ID.
      */
     public void submit(LongConsumer request, long nowNanos) {
         if (waitingToAsk.isEmpty()) {

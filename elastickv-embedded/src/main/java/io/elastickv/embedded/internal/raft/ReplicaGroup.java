@@ -235,8 +235,8 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
      * Returns the exception that stopped this replica if the replica's data is no longer valid, or null if its log and
      * state can be reused. Thread-safe.
      *
-     * <p>A replica's data becomes invalid when the rest of the group continues without entries that the replica
-     * considers committed. The replica must then discard its log and its state before it is reopened.
+     * <p>After a data loss, the rest of the group may continue without entries that this replica considers committed.
+     * This replica's log and state are then invalid, and must be discarded before the replica is reopened.
      */
     public @Nullable HistoryReplacedException replaced() {
         return replaced;
@@ -477,9 +477,8 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // The log must record events in the order in which the Raft core saw them. Installing a snapshot adds a
-                // record to the log. The snapshot is therefore installed only after the core's earlier log writes have
-                // been added to the batch.
+                // Install the snapshot only now, after the Raft core's earlier log writes have been added to the batch.
+                // Installing adds a log record too, and the records must be in the same order as the events.
                 install(incoming, batch);
                 carryOutAll(batch);
             }

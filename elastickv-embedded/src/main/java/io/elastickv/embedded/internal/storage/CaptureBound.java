@@ -4,9 +4,9 @@ package io.elastickv.embedded.internal.storage;
  * The memory limit of a store snapshot. While a snapshot is open, the snapshot keeps the old version of entries that
  * change. If the old versions exceed the limit, the snapshot fails. This class is thread-safe.
  *
- * <p>Each time a snapshot exceeds the limit, the limit doubles, up to a maximum. With a fixed limit, every snapshot of
- * a busy shard could fail. The shard could then write no checkpoint, so its log could never be compacted and would grow
- * forever.
+ * <p>Whenever a snapshot fails because of the limit, the limit doubles, up to a maximum. A fixed limit could be too low
+ * for every snapshot of a busy shard. Without a snapshot the shard cannot write a checkpoint, and without a checkpoint
+ * its log grows forever.
  */
 public final class CaptureBound {
 

@@ -16,8 +16,8 @@ public interface SlotReader {
     long logTimeMillis();
 
     /**
-     * Returns how many times the slot behind this reader has changed. Only an empty slot can return 0. If two reads get
-     * the same {@code SlotReader} object and the same count, both reads see the same entries.
+     * Returns how many times the slot has changed. A result of 0 implies that the slot is empty. To check that a slot
+     * has not changed between two reads, compare both this count and the identity of the {@code SlotReader} object.
      */
     long changeCount();
 

@@ -101,8 +101,8 @@ final class ChannelStack {
         // yet. That is normal, so do not log when they are discarded.
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
-        // Give up on a departed member before JGroups drops the member from its address cache. Otherwise JGroups would
-        // retransmit to the member for minutes, and log a warning about the unknown address each time.
+        // Stop retransmitting to a member that has left before JGroups forgets the member's address. Otherwise the
+        // retransmissions would continue for minutes, and each would log a warning about an unknown address.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
@@ -111,9 +111,9 @@ final class ChannelStack {
                 // not important, because this node has already told all peers with a GOODBYE message that it is
                 // leaving.
                 .setLeaveTimeout(100)
-                // Allow enough join attempts for nodes that start at the same time. When a node finds only other
-                // joining nodes and no coordinator, JGroups retries the join immediately. The retries must last until
-                // the other nodes have finished their own search for a coordinator.
+                // When several nodes start together, a node may find the others still searching for a JGroups
+                // coordinator. JGroups then retries the join without a delay. Allow enough attempts to outlast the
+                // other nodes' search.
                 .setMaxJoinAttempts(6)
                 .setViewAckCollectionTimeout(1_000)
                 .printLocalAddress(false)
@@ -173,9 +173,8 @@ final class ChannelStack {
     static final class Seeds extends TCPPING {
         private static final long CHECK_MILLIS = 5;
         /**
-         * The number of extra checks for replies at the end of the search for members. The extra checks begin once
-         * every seed address has either replied or is known to be down. They give a member that has only just contacted
-         * this node a short time to reply.
+         * How many more times the search for members checks for replies after all seeds have replied or are known to be
+         * down. This short wait lets a member that has only just contacted this node reply too.
          */
         private static final int EXTRA_CHECKS = 4;
 

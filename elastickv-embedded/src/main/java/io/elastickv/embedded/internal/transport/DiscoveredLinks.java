@@ -148,9 +148,10 @@ final class DiscoveredLinks {
     }
 
     /**
-     * Keeps only the addresses that have the same IP version as this node's address. If no address has that version,
-     * all addresses are kept. A host name with both A and AAAA records lists each node twice, and a node may listen on
-     * only one of its two addresses.
+     * Returns only the IPv4 addresses if this node uses IPv4, and only the IPv6 addresses if this node uses IPv6. If no
+     * address would remain, returns all addresses.
+     *
+     * <p>DNS may list both an IPv4 and an IPv6 address for a node that listens on only one of them.
      */
     private List<InetAddress> preferOwnFamily(List<InetAddress> all) {
         Class<?> family = ((IpAddress) context.tcp().localPhysicalAddress())

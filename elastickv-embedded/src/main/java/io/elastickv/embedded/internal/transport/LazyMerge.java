@@ -23,8 +23,8 @@ final class LazyMerge extends MERGE3 {
      * Most periodic searches for other JGroups views (member lists) are skipped. After a sign that another view exists,
      * this many searches in a row run without being skipped.
      *
-     * <p>A single search may not be enough to merge the views. The node that coordinates the merge checks periodically,
-     * and must hear from all the nodes concerned between two consecutive checks.
+     * <p>One search may not be enough. Views are merged by a coordinating node, which periodically looks at the reports
+     * that it has received. A merge succeeds only if all the nodes concerned have reported within the same period.
      */
     private static final int SEARCHES = 3;
 

@@ -77,8 +77,8 @@ final class LinkTable {
      * Provisionally records that {@code link} leads to the node called {@code name}. If the name already belongs to
      * another link whose peer is reachable, this method changes nothing.
      *
-     * <p>The name given to this method comes from JGroups' member list or from the cluster's metadata. Both sources are
-     * less reliable than the name that a reachable peer sends with its own messages.
+     * <p>{@code name} is only second-hand information, from JGroups' member list or the cluster's metadata. The name
+     * that a reachable peer reports for itself takes precedence.
      */
     synchronized void suggest(String name, Link link) {
         Link known = byName.get(name);
@@ -95,8 +95,8 @@ final class LinkTable {
     }
 
     /**
-     * Returns the {@link Link} (the communication state) for the node that sent {@code frame}. Normally the result is
-     * {@code link}.
+     * Returns the link to use for the sender of {@code frame}. Normally the result is {@code link}, on which the frame
+     * arrived.
      *
      * <p>A node with a different name may have taken over the address of {@code link}. This method then replaces
      * {@code link} with a new link, so that messages queued for the old node cannot reach the new node.
@@ -150,10 +150,10 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // The frame is from before the peer's restart, because its incarnation (a number that grows with each
-            // start) is lower than that of the running process. This check applies only while the known process is
-            // reachable. Incarnations can come from a clock that was set back, so a peer may really restart with a
-            // lower incarnation.
+            // Ignore a delayed frame from before the peer's restart. Such a frame has a lower incarnation, which is a
+            // number that normally grows with each start. If the known process is unreachable, a lower incarnation is
+            // accepted. The peer may have restarted after its clock was set back, and incarnations can come from that
+            // clock.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;
@@ -205,8 +205,8 @@ final class LinkTable {
     }
 
     /**
-     * Records that the named node is at the address of {@code link}, as reported by a higher layer. The address
-     * replaces the address from any earlier call of this method for the same node.
+     * Records that the node {@code name} can be reached at the address of {@code link}. The information comes from
+     * outside the transport, and replaces any address passed here earlier for the same node.
      */
     synchronized void learn(String name, Link link) {
         for (Link other : byAddress.values()) {

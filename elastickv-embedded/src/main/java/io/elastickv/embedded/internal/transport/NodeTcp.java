@@ -250,8 +250,8 @@ final class NodeTcp extends TCP {
      *
      * <ul>
      *   <li>Elastickv also exchanges messages with nodes outside the view.
-     *   <li>The standard method sends a final message on each connection that it closes. If the peer has stopped
-     *       reading, that write blocks the thread that installs the view.
+     *   <li>JGroups sends a final message before it closes a connection. If the peer has stopped reading, that write
+     *       would block the thread that updates the member list.
      * </ul>
      */
     @Override

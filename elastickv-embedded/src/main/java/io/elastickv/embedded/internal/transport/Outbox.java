@@ -330,8 +330,8 @@ final class Outbox {
     /**
      * Drops all queued messages. Any thread may call this method.
      *
-     * <p>Only the thread that writes this outbox to the network may treat the dropped messages as never sent. When
-     * another thread calls this method, a write may be in progress at the same time.
+     * <p>A dropped message may still reach the peer if another thread is writing it to the network at that moment. Only
+     * a call from the writing thread itself guarantees that the dropped messages were never sent.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

@@ -70,9 +70,8 @@ final class ViewTracker implements Receiver {
         linkMembers(newView);
         for (String name : left) {
             Link link = links.named(name);
-            // Fail the pending RPCs to the node that left, with one exception. The new JGroups view (member list) may
-            // contain another member with the same name, such as the restarted node. RPCs are addressed by name, so
-            // some pending RPCs may already be on their way to the new member. In that case no RPC is failed.
+            // Fail the pending RPCs to a node that has left. If the node has already restarted and rejoined under the
+            // same name, keep the RPCs, because some of them may be on their way to the new process.
             if (link != null && !link.self && !members.contains(name)) {
                 link.failAll();
             }

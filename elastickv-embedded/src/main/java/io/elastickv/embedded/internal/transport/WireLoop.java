@@ -30,8 +30,8 @@ public final class WireLoop implements AutoCloseable {
      *
      * <ul>
      *   <li>The buffer can hold the encrypted form of a full write buffer ({@link #OUT_BYTES}).
-     *   <li>A full buffer, once decrypted, fits into the read buffer ({@link #IN_BYTES}) next to a partly received
-     *       frame.
+     *   <li>The decrypted contents of this buffer always fit into the read buffer ({@link #IN_BYTES}), even if the read
+     *       buffer already holds part of a frame.
      * </ul>
      */
     private static final int RECORD_BYTES = OUT_BYTES + 2 * TlsSession.MAX_RECORD_BYTES;

@@ -22,9 +22,9 @@ import java.util.List;
  * message. Instead, the leader sends an empty append request after the entries, on the same connection. If any entries
  * were lost, the follower rejects the empty request. Only that rejection makes the leader resend the entries.
  *
- * <p>The leader detects lost entries by sending an empty append request behind them, on the same connection. The leader
- * has two connections to each follower. On the connection for small messages, the heartbeats already are such empty
- * requests. Extra empty requests are therefore needed only on the bulk connection, which carries large messages.
+ * <p>The leader has two connections to each follower, and detects lost entries on each connection with empty append
+ * requests. On the connection for small messages, the regular heartbeats serve this purpose. The bulk connection, for
+ * large messages, carries no heartbeats, so the leader sends extra empty requests there.
  */
 final class AppendSender {
 
@@ -149,10 +149,9 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // The heartbeat may overtake the entries in flight on the bulk connection, because heartbeats use another
-        // connection. The follower would reject a heartbeat that refers to an entry that has not arrived. Refer to the
-        // last entry that the follower is known to have received. If the leader has compacted that entry, use index 0,
-        // which matches every log.
+        // Entries are still in flight on the bulk connection, and the heartbeat may arrive before them. The follower
+        // would reject a heartbeat that refers to those entries, so refer to the last entry that has already arrived.
+        // If the leader has compacted the last entry that arrived, use index 0, which matches every log.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -198,10 +197,9 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // Large requests use the bulk connection, and small requests normally use the other connection. To keep the
-        // order, a switch of connections must wait until all earlier requests have arrived. That wait would hold up any
-        // backlog of unsent entries. If there is a backlog, a small request therefore follows the requests that are in
-        // flight on the bulk connection.
+        // Normally, only large requests use the bulk connection. Switching to the other connection would pause sending
+        // until all bulk requests in flight have arrived. If more entries are waiting to be sent, avoid that pause by
+        // keeping even a small request on the bulk connection.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;

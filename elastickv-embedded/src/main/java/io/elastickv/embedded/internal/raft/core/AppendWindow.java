@@ -128,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // This request could overtake the requests in flight on the other connection, so it must wait. If this
-            // request is large, stop sending until the small requests in flight have arrived. If this request is small,
-            // keep trying. New entries may make the request large, and it can then follow the large requests in flight
-            // immediately.
+            // Requests are still in flight on the other connection. This request must wait, so that it cannot overtake
+            // them. A waiting large request stops all sending until the requests in flight have arrived. A waiting
+            // small request is simply tried again. With new entries it may become large, and can then use the bulk
+            // connection without waiting.
             draining = viaBulk;
             return false;
         }

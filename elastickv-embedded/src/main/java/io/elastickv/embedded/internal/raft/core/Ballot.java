@@ -16,27 +16,30 @@ import java.util.List;
  * example, members A and B store a committed entry that member C lacks. If B loses the entry, B's vote can elect C, and
  * the committed entry is gone.
  *
- * <p>A member that may have lost the tail of its log therefore votes only if an operator has accepted data loss.
+ * <p>A member that may have lost the tail of its log normally does not vote. An operator can let the member vote by
+ * accepting data loss.
  *
- * <p>Each vote reports the highest term from which the voter may have lost log entries. The loss may extend to all
- * earlier terms too. Besides having a majority, the candidate must meet one of two conditions for each reported term:
+ * <p>A voter that may have lost log entries says so in its vote. For example, the vote says "I may have lost entries of
+ * term 4 or earlier". The candidate checks each reported loss separately. In the example, the candidate can win despite
+ * the loss in one of two ways:
  *
  * <ul>
- *   <li>The candidate has votes from a majority that cannot have lost entries of that term.
- *   <li>So many voters report a possible loss that a majority without them is impossible, for example two of three
- *       voters. Waiting for more votes is then pointless. The group continues from the candidate's log, and any entries
- *       that the candidate lacks are lost.
+ *   <li>A majority votes for the candidate without reporting a loss in term 4 or later. Those voters would have refused
+ *       a candidate that lacks committed entries of term 4.
+ *   <li>So many voters report a loss in term 4 or later that the other voters cannot form a majority. For example, two
+ *       of three voters report the loss. Waiting is then pointless, so any majority of votes elects the candidate.
+ *       Entries that the candidate lacks are lost.
  * </ul>
  *
- * <p>The candidate ignores a reported loss that is older than the term of the candidate's last entry. For example,
- * suppose that the candidate's last entry has term 5. A voter's loss of entries from term 4 or earlier is then
- * harmless, for two reasons:
+ * <p>A voter's lost entries do not matter if the candidate's last entry is from a later term. For example, a voter may
+ * have lost entries of term 4, and the candidate's last entry has term 5. The candidate already has the committed
+ * entries of term 4:
  *
  * <ul>
- *   <li>When the leader of term 5 was elected, it had all committed entries of earlier terms. The only exceptions are
- *       entries that the group had already given up as lost.
- *   <li>The candidate has an entry from the leader of term 5. By Raft's log matching property, the candidate also has
- *       all entries that precede this entry in that leader's log.
+ *   <li>The leader of term 5 had all committed entries of term 4 when it was elected. (Entries that an earlier data
+ *       loss removed from the whole group do not count.)
+ *   <li>The candidate has an entry from the leader of term 5. A Raft member accepts an entry only if it has all the
+ *       leader's earlier entries, so the candidate has those entries too.
  * </ul>
  */
 final class Ballot {

@@ -190,18 +190,16 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>A leader can lack committed entries after an operator has accepted data loss. This member may then have to
-     * replace its data with the leader's data. This method permits the replacement, by returning a
-     * {@link HistoryReplacedException}, in either of two cases:
+     * <p>After an operator has accepted data loss, a leader can lack committed entries. This method returns a
+     * {@link HistoryReplacedException}, which lets this member replace its data with the leader's data, in two cases:
      *
      * <ul>
      *   <li>This member may have lost the tail of its own log.
      *   <li>An operator has accepted data loss on this member.
      * </ul>
      *
-     * <p>Suppose that this member has an intact log, and no operator has accepted data loss on it. In that case, a
-     * leader that lacks committed entries may indicate a serious fault. This method returns a plain
-     * {@link IllegalStateException}, and the member must keep its data.
+     * <p>If no data loss is known or accepted on this member, the leader's missing entries may indicate a serious
+     * fault. The method then returns a plain {@link IllegalStateException}, and the member must keep its data.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

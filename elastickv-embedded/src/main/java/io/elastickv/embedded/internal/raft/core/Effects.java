@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Answer reads.
  * </ul>
  *
- * <p>The Raft core owns and reuses this object and its lists. The core has two {@code Effects} instances, which
- * {@link RaftCore#takeEffects()} returns in turn. An instance that call N returns stays valid until call N + 2. The
- * caller may therefore pass new events to the core while still executing the actions in this instance.
+ * <p>The Raft core reuses its {@code Effects} objects and their lists. {@link RaftCore#takeEffects()} alternates
+ * between two objects, so the third call overwrites the result of the first call. Until then, the caller can safely
+ * pass new events to the core while still working through the first result.
  *
  * <p>The Raft messages in the lists are immutable. The caller may keep the messages even after the core has reused the
  * lists.

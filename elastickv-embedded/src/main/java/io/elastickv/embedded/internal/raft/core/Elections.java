@@ -108,8 +108,8 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>Another member, C, campaigns. C's log already contains the entry that promotes the learner to a voter, so C
-     *       needs the learner's vote. The learner lacks that entry and still considers itself a learner.
+     *   <li>Another member, C, campaigns. An entry in C's log has promoted the learner to a voter, so C needs the
+     *       learner's vote. The learner does not know of its promotion, because its own log lacks that entry.
      *   <li>The learner refuses to vote for candidate C, because the learner's log is longer than C's log. The group
      *       then has no leader until the learner itself campaigns.
      * </ol>

@@ -203,14 +203,14 @@ final class Follower {
     }
 
     /**
-     * Handles a conflict in which the leader's entry at {@code index} has a different term than the local entry.
-     * Returns false if the local entry is uncommitted, because such conflicts are normal in Raft.
+     * Handles an append request that conflicts with the local entry at {@code index}, because the terms differ. If the
+     * local entry is uncommitted, the conflict is normal in Raft, and this method returns false.
      *
      * <p>If an append request conflicts with a committed local entry, the Raft core normally stops with an exception.
      *
-     * <p>One conflict with a committed entry is harmless: a conflict with the last entry of a snapshot that was fetched
-     * from another member. The snapshot may come from a new leader, while the append request comes from an old,
-     * replaced leader. This member ignores such a request and sends no response.
+     * <p>This member may have fetched a snapshot from a new leader, and then receive a request from the old leader. The
+     * request can conflict with the snapshot's last entry. Unless this member is recovering lost entries, that conflict
+     * is harmless, and the member ignores the request without responding.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -266,10 +266,9 @@ final class Follower {
      * member also acknowledges the snapshot's entries. The member then assumes that those entries match the leader's
      * log.
      *
-     * <p>Acknowledging a snapshot is safe even if the snapshot came from a new leader and the acknowledgement goes to
-     * an old leader. The old leader may have different entries at the snapshot's indexes, but it needs a majority to
-     * commit them. That majority no longer exists, because the voters that elected the new leader reject the old
-     * leader's requests.
+     * <p>This member may acknowledge a new leader's snapshot to an old leader, whose entries at the same indexes
+     * differ. The acknowledgement cannot make the old leader commit those entries. A majority has already voted for the
+     * new leader and rejects the old leader's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;
@@ -295,8 +294,8 @@ final class Follower {
      * lease. The follower counts the duration from now. The leader counts the same duration from the earlier time when
      * it sent the request. The promise therefore ends after the lease ends.
      *
-     * <p>The follower grants a lease only after the current term is durable. The grant itself is never written to disk.
-     * After a restart, the stored term is therefore the only sign that the follower may have granted a lease.
+     * <p>Before granting a lease, the follower waits until the current term is on disk. Grants are not stored, so a
+     * restarted follower relies on the stored term to tell whether it may have granted a lease.
      */
     private void grantLease(String leader) {
         if (s.clockRead

@@ -20,8 +20,8 @@ public final class HistoryReplacedException extends IllegalStateException {
     }
 
     /**
-     * Returns the highest term of the entries that are lost when this member discards its log. When the member
-     * restarts, {@link LogLoss#upToTerm} must be set to this value.
+     * Returns the highest term from which this member will have lost entries once it has discarded its log. Pass the
+     * value as {@link LogLoss#upToTerm} when restarting the member.
      */
     public long upToTerm() {
         return upToTerm;

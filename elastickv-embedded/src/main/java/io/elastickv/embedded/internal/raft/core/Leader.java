@@ -22,16 +22,15 @@ final class Leader {
     /** A proposal counts as small if its size is below {@code 1 / SMALL_PART} of the limit on uncommitted bytes. */
     private static final int SMALL_PART = 64;
     /**
-     * Sets the extra room for small proposals, which may exceed the limit on uncommitted bytes by the fraction {@code 1
-     * / RESERVED_PART}. When large values have used up the limit, the leader thus still accepts small writes. The
-     * leader also still accepts a command to split the shard, which would reduce the load.
+     * Small proposals may exceed the limit on uncommitted bytes by one eighth ({@code 1 / RESERVED_PART}). Large values
+     * therefore cannot block small writes, or the command that splits an overloaded shard.
      */
     private static final int RESERVED_PART = 8;
 
     /**
-     * Decides whether a new learner receives the whole log or a snapshot, if the log has never been compacted. The
-     * learner receives a snapshot if the committed log is more than this many times as long as the limit set by
-     * {@link RaftCore#limitReplays}.
+     * A new learner normally receives the whole log if the log has never been compacted. If the log is very long, the
+     * learner receives a snapshot instead. "Very long" means more committed entries than this factor times the limit
+     * from {@link RaftCore#limitReplays}.
      */
     private static final int REPLAY_MARGIN = 4;
 
@@ -361,10 +360,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer the ReadIndex requests for which the requesting follower and this leader already form a majority. The
-        // answers were deferred until now because they carry the wall-clock time, which decides whether a key has
-        // expired. The time must be read after the request has arrived, and s.wallMillis may have been older on
-        // arrival.
+        // Answer the followers' ReadIndex requests that need no further confirmation, because the follower and this
+        // leader already form a majority. A ReadIndex answer carries the wall-clock time, which decides whether a key
+        // has expired. That time must be read after the request has arrived. The answers are built here because
+        // s.wallMillis may still have been too old on arrival.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
         // be a majority.

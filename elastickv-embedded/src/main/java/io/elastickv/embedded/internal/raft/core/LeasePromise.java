@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
  * promise. The promise holds even if that leader appears to have failed. Two events end the promise early:
  *
  * <ul>
- *   <li>The leader starts a leadership transfer. This is safe because the leader always gives up its lease first.
- *   <li>The follower gives a new promise to the leader of a later term. This is safe because the earlier leader's lease
- *       is already over: no later leader can be elected while a majority supports the lease.
+ *   <li>The leader starts a leadership transfer. The leader gives up its lease before the transfer, so it no longer
+ *       needs the promise.
+ *   <li>The follower gives a new promise to a newer leader. The old promise is no longer needed, because the newer
+ *       leader could be elected only after the old leader's lease had ended.
  * </ul>
  *
  * <p>A follower's promise not to vote is not stored on disk, so a restart erases the promise. If a restarted member may
@@ -40,9 +41,8 @@ final class LeasePromise {
     }
 
     /**
-     * Assumes the worst case after a restart, because promises not to vote are not stored on disk. The member behaves
-     * as if it had given a promise that lasts until {@code latestEndNanos}. {@code latestTerm} is the latest term in
-     * which the member could have given a promise.
+     * Restores this member's promise not to vote after a restart. Promises are not stored on disk, so the member
+     * assumes the worst case: a promise that was given in {@code latestTerm} and lasts until {@code latestEndNanos}.
      */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {
@@ -58,8 +58,8 @@ final class LeasePromise {
     }
 
     /**
-     * Handles an election that a leader has started in order to transfer its leadership. This member's promise not to
-     * vote ends in two cases:
+     * Ends this member's promise not to vote, so that the member can vote in a leadership transfer. The promise ends
+     * only if one of these conditions holds:
      *
      * <ul>
      *   <li>The transferring leader is the leader that received the promise.

@@ -22,25 +22,25 @@ import org.jspecify.annotations.Nullable;
  * <p>A member that is still recovering lost log entries already acknowledges the entries that it receives.
  * Acknowledging is safe, because losing log entries never affects the member's stored term and vote.
  *
- * <p>A member that has lost entries needs to recover only the entries in the current leader's log. That log contains
- * every entry that the member has acknowledged to the current leader. The log may lack an entry from an earlier leader,
- * but such an entry will never be committed.
+ * <p>A member recovers its lost entries by catching up with the current leader. If the member had acknowledged a lost
+ * entry to this leader, the leader still has the entry. The leader may lack a lost entry from an earlier term. That
+ * does no harm, because the entry will never be committed.
  *
  * <p>If too many members lose the tails of their logs, too few voters remain to elect a leader. An operator can then
  * accept data loss on the affected members, which lets them vote without recovering first. Each vote reports the
  * highest term from which the voter may have lost entries (see {@link Ballot}).
  *
- * <p>After an operator has accepted data loss, the next leader's log is authoritative. If another member has an entry
- * that conflicts with that log, the entry counts as never committed. This holds even for an entry that a member has
- * lost from its log but still has in a checkpoint.
+ * <p>After an operator has accepted data loss, the next leader's log decides which entries exist. An entry that
+ * conflicts with the leader's log is treated as if it had never been committed. It does not matter whether a member
+ * holds the entry in its log or only in a checkpoint.
  *
- * <p>Once an operator has accepted data loss, committed entries can differ between members. A follower therefore never
- * assumes that its committed entries match the leader's log. The follower compares the logs first, and serves reads and
- * acknowledges entries only as far as the logs are known to match (see {@link Follower}).
+ * <p>In standard Raft, committed entries are the same on all members. That guarantee ends when an operator accepts data
+ * loss. A follower therefore compares even its committed entries with the leader's log. Until the entries are known to
+ * match, the follower neither acknowledges them nor serves reads from them (see {@link Follower}).
  *
- * <p>A follower cannot compare its log with the leader's log if the append requests cover only entries that the
- * follower has compacted. The follower then sends a {@link MemoryLost} request. In response, the leader forgets the
- * follower's acknowledgements, and searches backward from the end of its log for a common entry.
+ * <p>A follower may have compacted all the entries that the leader sends, which leaves the follower nothing to compare
+ * them with. To get newer entries, the follower sends a {@link MemoryLost} request. The leader then forgets the
+ * follower's position, and searches for a common entry again, starting from the end of the leader's log.
  *
  * <p>A member's Raft core stops in two cases:
  *
@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The member has committed an entry that differs from the leader's entry.
  * </ul>
  *
- * <p>A member that has stopped because of a conflict with the leader's log normally keeps its data. The member may
- * replace its data with the leader's state only in two cases (see {@link CoreState#contradicted}):
+ * <p>A member whose log conflicts with the leader's log stops, and normally keeps its data. In two cases, the member
+ * may instead discard its data and copy the leader's (see {@link CoreState#contradicted}):
  *
  * <ul>
  *   <li>The member may have lost the tail of its log.
@@ -68,8 +68,8 @@ final class LogLossRecovery {
      *
      * <ul>
      *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>The leader may be outdated, while this member already has a snapshot from a newer leader. The mismatch then
-     *       ends when the outdated leader steps down, which takes up to one election timeout.
+     *   <li>The leader may have been replaced without knowing it, and this member may already have a snapshot from the
+     *       new leader. The old leader steps down within one election timeout, which ends the mismatch.
      * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
@@ -108,8 +108,8 @@ final class LogLossRecovery {
     }
 
     /**
-     * Records that an append request matched the local log. The match shows that the leader does not overestimate which
-     * entries this member has.
+     * Records that an append request matched the local log. The leader evidently knows which entries this member has,
+     * so the member can postpone reporting its loss again.
      */
     void matched() {
         matchedAtNanos = s.nowNanos;

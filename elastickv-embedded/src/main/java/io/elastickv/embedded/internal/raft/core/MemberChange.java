@@ -24,12 +24,13 @@ public sealed interface MemberChange {
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Increases the configuration's version without changing the members. This change is used when a replica was
-     * created but never added to the group. The higher version makes it safe to delete that replica.
+     * Makes sure that a leftover replica can never join the group, so that the replica can be deleted safely. A
+     * leftover replica was created but never added to the group. The change keeps the members as they are and only
+     * increases the configuration's version.
      *
-     * <p>A new replica may be added to the group only up to a certain configuration version, which is fixed when the
-     * replica is created. Once the group has committed that version without the replica, no leader can add the replica
-     * any more. The replica can then be deleted safely.
+     * <p>Each new replica has a deadline for joining the group, expressed as a configuration version. The deadline is
+     * set when the replica is created. If the group commits that version without the replica, the replica has missed
+     * its deadline, and no leader can add it.
      *
      * @param member the name of that replica, which must not be a member
      */

@@ -47,9 +47,9 @@ final class Quiescence {
     }
 
     /**
-     * Returns the time at which a member of an idle group with suspended heartbeats must act again. At that time, the
-     * leader must announce again that heartbeats are suspended. A follower that has received no new announcement by
-     * that time resumes its election timer.
+     * Returns the next deadline of this member while the group is idle and its heartbeats are suspended. At the
+     * deadline, a leader announces again that heartbeats are suspended. A follower whose deadline passes without such
+     * an announcement resumes its election timer.
      */
     long untilNanos() {
         return untilNanos;

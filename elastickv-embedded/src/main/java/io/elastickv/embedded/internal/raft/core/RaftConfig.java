@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of one group member.
  *
+ * <p>If the leader's own disk falls behind, unwritten entries pile up in the entry cache. The leader then rejects
+ * proposals that would grow the cache beyond {@code maxCachedEntryBytes + maxUncommittedBytes}.
+ *
  * @param self this member's name
  * @param electionTimeoutNanos the minimum election timeout. Each actual timeout is a random time between this value and
  *     twice this value. A follower campaigns when it has had no contact with a leader for the actual timeout.
@@ -17,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     proposals
  * @param maxUncommittedBytes the limit on the total size of the current term's uncommitted entries. The leader rejects
  *     a proposal that would exceed the limit, unless all entries are committed. Small proposals may exceed the limit by
- *     an eighth. While entries wait for the leader's own disk, the leader also rejects a proposal that would grow the
- *     entry cache beyond {@code maxCachedEntryBytes + maxUncommittedBytes}.
+ *     an eighth.
  * @param maxCachedEntryBytes the size of the in-memory cache of log entries. An entry can be evicted only when it is
  *     both durable and committed, so the cache may temporarily exceed this size.
  * @param preferredLeader the member that campaigns first when the whole group starts, or null

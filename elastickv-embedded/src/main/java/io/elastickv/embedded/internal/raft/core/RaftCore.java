@@ -107,10 +107,9 @@ public final class RaftCore {
             s.promise.forgotten(reportedTerm, nowNanos + config.leases().longestNanos());
         }
         if (s.log.lastTerm() > s.election.term()) {
-            // The log contains an entry whose term is later than the stored current term. This member must have been in
-            // that later term, and may have voted in that term. Adopt the later term, so that leaders of earlier terms
-            // are rejected. Also record a vote for this member itself, so that the member cannot vote a second time in
-            // that term.
+            // The stored term is out of date, because the log has an entry from a later term. Adopt the later term, so
+            // that older leaders are rejected. This member may already have voted in the adopted term. Record a vote
+            // for itself, which prevents a second vote.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -198,12 +197,12 @@ public final class RaftCore {
     /**
      * Sets the command that records a data loss in the log.
      *
-     * <p>After an operator has accepted data loss, a member may be elected leader although it lacks committed entries.
-     * A leader that may lack committed entries starts its term with the data-loss command instead of the usual no-op
-     * entry. The state machine therefore learns of the loss before it applies any later command (ADR 0033).
+     * <p>After an operator has accepted data loss, a new leader may lack committed entries. Such a leader appends this
+     * command as its first entry, in place of Raft's usual no-op entry. The state machine thus learns of the loss
+     * before it applies any new command (ADR 0033).
      *
-     * @param marker receives the wall-clock time and returns the command that records the data loss. The result is
-     *     empty if some member does not support that command.
+     * @param marker creates the command that records the data loss, given the wall-clock time. The function returns an
+     *     empty {@code Optional} if a member of the group does not support the command.
      */
     public void markLosses(LongFunction<Optional<byte[]>> marker) {
         leader.markLosses(marker);
@@ -220,8 +219,9 @@ public final class RaftCore {
      * log of a busy shard may overwrite each key many times, and the new replica would replay every one of those
      * writes.
      *
-     * @param entries supplies the maximum number of entries to replay. While no checkpoint can be written, the supplier
-     *     must return {@link #NO_REPLAY_LIMIT}. Learners then stop waiting for a new checkpoint.
+     * @param entries supplies the maximum number of entries that a new learner may replay. If no checkpoint can be
+     *     written at the moment, the supplier must return {@link #NO_REPLAY_LIMIT}, so that learners do not wait for a
+     *     checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -315,9 +315,9 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // Incoming messages count as activity, which keeps the group from suspending its heartbeats as idle. While
-        // heartbeats are running, append responses do not count, because even an idle group receives responses to its
-        // heartbeats. While heartbeats are suspended, an append response wakes the group like any other message.
+        // A message shows that the group is not idle, so keep the heartbeats running or resume them. Ignore append
+        // responses while the heartbeats are running. Every heartbeat gets such a response, so the group would
+        // otherwise never become idle.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -409,9 +409,8 @@ public final class RaftCore {
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // This member is a candidate or the leader, and must step down. Its campaign was based on a log that the
-            // snapshot may now replace. The snapshot may also show that another leader has been elected since the
-            // campaign.
+            // Step down as candidate or leader. The votes for this member were based on its log, which the snapshot may
+            // now replace. The snapshot may also come from a leader that was elected in the meantime.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);

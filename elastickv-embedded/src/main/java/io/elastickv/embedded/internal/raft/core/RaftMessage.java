@@ -85,8 +85,8 @@ public sealed interface RaftMessage {
      * @param round the number of the leader's newest ReadIndex round in this term, or 0 before the first round. In each
      *     round, the followers confirm the leadership for a batch of reads (Ongaro, 6.4).
      * @param entries consecutive entries that start at {@code prevIndex + 1}; the list must not be modified
-     * @param leaseRequest the time at which the leader sends this request for a leader lease, or 0 if no lease is
-     *     requested. The time is in microseconds since the start of the leader's term, counted from 1.
+     * @param leaseRequest the send time of this request if the leader asks for a lease, and otherwise 0. The time is in
+     *     microseconds, and is 1 at the start of the leader's term.
      * @param leaseMicros the requested duration of the leader lease, or 0 if no lease is requested
      */
     record AppendRequest(

@@ -11,9 +11,9 @@ import java.util.List;
  * @param lastIndex the index of the last entry in the log, or 0 if the log has never had an entry
  * @param commitIndex an index that is known to be committed, or 0 if none was recorded; a value beyond the end of the
  *     log is reduced to {@code lastIndex}
- * @param appliedIndex the index of the last entry that the state machine has applied. The log must reach at least this
- *     index. A value below {@code firstIndex - 1} means that the state machine's state is lost. In that case the member
- *     still stores entries and still casts votes, but it does not campaign until it has installed a snapshot.
+ * @param appliedIndex the index of the last applied entry, which must not lie beyond the end of the log. If the index
+ *     is below {@code firstIndex - 1}, the entries to apply next are gone, and the member needs a snapshot. Until it
+ *     has the snapshot, the member stores entries and votes, but does not campaign.
  * @param termRuns the terms of all entries, as runs of consecutive entries with the same term, in ascending order. If
  *     {@code firstIndex > 1}, the first run must also cover the index {@code firstIndex - 1}. That index belongs to the
  *     last entry of the checkpoint or snapshot.

@@ -115,8 +115,8 @@ class Rules {
     }
 
     /**
-     * Returns whether a member may vote although it may have lost acknowledged log entries. The correct answer is
-     * false.
+     * Returns false, because a member that may have lost acknowledged log entries must normally not vote. Only tests
+     * override this method, to inject a bug.
      */
     boolean votesWithoutMemory() {
         return false;

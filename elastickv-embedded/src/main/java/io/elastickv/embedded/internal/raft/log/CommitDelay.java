@@ -30,8 +30,8 @@ final class CommitDelay {
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * The number of log writes that skip the wait for more batches. The number doubles each time a wait brings no
-     * batch, and returns to 0 when a wait brings a batch.
+     * How many log writes start without a delay after a useless delay, in which no further batch arrived. Consecutive
+     * useless delays give 1, 2, 4 and so on. A useful delay resets the number to 0.
      */
     private int skipped;
 

@@ -37,9 +37,11 @@ final class EntryLocations {
     }
 
     /**
-     * Returns the end offset of a single disk read that starts at entry number {@code entry}. The read includes as many
-     * of the following entries as possible. It stops at a large gap between entries, and never includes entry number
-     * {@code limit}. Like {@link #start}, the offset is measured from entry number 0.
+     * Returns the offset at which a disk read that starts at {@code entry} should end. The offset is measured from the
+     * first entry, as in {@link #start}.
+     *
+     * <p>One read covers several consecutive entries. The read ends before the first large gap between entries, or
+     * before the entry {@code limit}, whichever comes first.
      */
     long endOfRead(int entry, int limit) {
         int last = entry;

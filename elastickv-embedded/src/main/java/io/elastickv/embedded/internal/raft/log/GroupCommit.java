@@ -240,8 +240,8 @@ final class GroupCommit {
         try {
             LOG.error("the completion callback of a log batch threw an exception", thrown);
         } catch (OutOfMemoryError e) {
-            // Ignore that the log message could not be written. If this error propagated, the caller would retry and
-            // run the batch's completion callback a second time.
+            // Drop the error message. A propagated OutOfMemoryError would make the caller retry, and so run the batch's
+            // completion callback twice.
         }
     }
 }

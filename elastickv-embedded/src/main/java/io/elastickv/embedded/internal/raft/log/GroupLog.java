@@ -188,9 +188,9 @@ public final class GroupLog {
         } else if (item == null) {
             long index = batch.commitIndex(i);
             if (index > pending.lastIndex) {
-                // A commit index must be written after the entries that it covers. The covered entries may be
-                // replacements for old entries in the log. If the commit index were written first, it would wrongly
-                // mark the old entries as committed.
+                // Write the entries first, and the commit index that covers them second. The entries may replace
+                // uncommitted ones that are still on disk. A commit index that was written too early would mark those
+                // outdated entries as committed.
                 return "commit index " + index + " is beyond the last entry, " + pending.lastIndex;
             }
             pending.commit(index);
@@ -329,8 +329,8 @@ public final class GroupLog {
     }
 
     /**
-     * Notes that the log's oldest segments have been freed, so the replay at startup may not see the group's earliest
-     * entries. Must be called before the first record is replayed.
+     * Declares that the replay at startup will begin in the middle of the log, because the oldest log files have been
+     * freed. Must be called before the first record is replayed.
      */
     synchronized void setUnanchored() {
         durable.setUnanchored();

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
  * this index, the group is called <em>unanchored</em>.
  *
- * <p>Until the replay at startup knows how far a group's log was compacted, it cannot tell whether an entry is missing.
- * It therefore accepts any first index, and accepts gaps between indexes. After the replay, {@link #settle} checks that
- * all uncompacted entries are present.
+ * <p>A replay that begins in the middle of the log cannot tell at first whether an absent entry was compacted or lost.
+ * The replay therefore accepts gaps until it finds out how far the group was compacted. Afterwards, {@link #settle}
+ * checks that only compacted entries are absent.
  *
- * <p>At a gap in the indexes, the replay discards the entries before the gap. For example, suppose that entry 20
- * follows entry 10. The files with entries 11 to 19 were freed, which happens only after those entries are compacted.
- * Compaction proceeds from the start of the log, so the entries up to 10 are compacted too.
+ * <p>If the replay jumps from entry 10 to entry 20, for example, it discards the entries up to 10. The files with
+ * entries 11 to 19 were freed, so those entries had been compacted. Compaction always removes the oldest entries first,
+ * so the entries up to 10 had been compacted too.
  *
  * <p>This class is not thread-safe.
  */
@@ -43,8 +43,9 @@ final class GroupState {
     /**
      * The index of the first entry. Normally the value is {@code base + 1}, the index after the last compacted entry.
      *
-     * <p>During the replay at startup, the first index can differ from {@code base + 1}. The oldest log files may have
-     * been freed, so the replay may see entries before it sees the compaction record that sets {@code base}.
+     * <p>During the replay at startup, {@code base} may not be known yet. If the oldest log files have been freed, the
+     * replay can find entries before it finds the record that sets {@code base}. The first index can then differ from
+     * {@code base + 1}.
      */
     long firstIndex;
 
@@ -54,9 +55,11 @@ final class GroupState {
     long commitIndex;
 
     /**
-     * Whether the last call to {@link #append} discarded all earlier entries because of a jump in the indexes. Such a
-     * jump is accepted only at startup, when the oldest log files have been freed. If this field is true, the caller
-     * must also forget the file positions and configurations of the discarded entries.
+     * Whether the last call to {@link #append} discarded all earlier entries. If so, the caller must discard its own
+     * data about those entries too: their file positions and configurations.
+     *
+     * <p>Entries are discarded in this way only during the replay at startup, when freed log files leave a gap in the
+     * indexes.
      */
     boolean restarted;
 
@@ -158,8 +161,8 @@ final class GroupState {
             return "compaction up to entry " + index + " of term " + term + " matches none of the entries " + firstIndex
                     + " to " + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            // The entries directly after the compacted index have not been replayed. A later record must either supply
-            // those entries or state that they are compacted too.
+            // There is a gap between the compacted index and the first replayed entry. A later record must close the
+            // gap, either by supplying the missing entries or by compacting them.
             setBase(index, term);
             return null;
         } else if (hasEntries()) {
@@ -177,8 +180,8 @@ final class GroupState {
      * Returns whether a compaction record conflicts with the known entries or with the previous compaction. The record
      * states that the log is compacted up to the entry with the given {@code index} and {@code term}.
      *
-     * <p>Do not call this method for a compaction that replaces the whole log. Conflicts are allowed in that case,
-     * because all known entries are discarded.
+     * <p>A compaction that discards the whole log needs no check for conflicts. Do not call this method for such a
+     * compaction.
      */
     private boolean contradicts(long index, long term) {
         if (index == base) {

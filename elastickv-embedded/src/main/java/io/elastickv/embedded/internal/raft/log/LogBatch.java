@@ -124,8 +124,8 @@ public final class LogBatch {
      *
      * <ul>
      *   <li>The log contains that entry. The entries after it are kept.
-     *   <li>The log does not contain that entry, so the checkpoint came from another replica. All entries are
-     *       discarded, and the log continues at {@code index + 1}.
+     *   <li>The log does not contain the checkpoint's last entry, because the checkpoint came from another replica. All
+     *       entries are discarded, and the log continues at {@code index + 1}.
      * </ul>
      */
     public LogBatch addBase(int groupId, long index, long term) {

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * that the earlier frames were durable. The writer therefore marks a frame as a <em>barrier</em> if all earlier frames
  * are durable when the frame is written.
  *
- * <p>If only the process crashed while the log used {@link Durability#MEMORY}, the operating system still has all
- * unsynced writes. Recovery then works as if every write had been synced, and does not need the barrier marks.
+ * <p>A crash of the process alone loses no writes, even with {@link Durability#MEMORY}, because the operating system
+ * still has the unsynced data. Recovery then treats every write as synced.
  *
  * <p>If the operating system crashed while the log used {@link Durability#MEMORY}, any unsynced write may be missing.
  * Recovery then records for every Raft group that acknowledged entries may have been lost.
@@ -84,9 +84,8 @@ final class LogRecovery {
     }
 
     /**
-     * Returns whether this startup detected that unsynced writes may have been lost. The result does not include a loss
-     * that an earlier startup detected. The earlier startup has already recorded that loss in the logs of the affected
-     * groups.
+     * Returns whether this startup found a new possible loss of unsynced writes. A loss that an earlier startup found
+     * does not count, because that loss is already recorded in the affected groups' logs.
      */
     boolean isMemoryLost() {
         return memoryLost;
@@ -212,10 +211,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // Recovery normally erases the remains of an interrupted write. That is impossible in a reused file, where
-            // the remains look like the file's old contents. If a second write at the same offset were interrupted too,
-            // the records of the two writes could be confused. After an unclean shutdown, the log therefore leaves a
-            // reused file and continues in a new segment.
+            // A crash can leave half a write at the end of the segment, which recovery normally erases. In a reused
+            // file, recovery cannot tell the half write from the file's old contents. After a crash, therefore, do not
+            // append to a reused file, but start a new segment. A second crash could otherwise mix the records of two
+            // half writes at the same offset.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);

@@ -171,8 +171,8 @@ final class LogWriter implements Runnable {
      */
     void shrink(long start) {
         shrinkRequested = true;
-        // Shrinking starts a new segment, and the old segments can be freed only after a write to the new segment.
-        // Submit a harmless record to cause that write. The submission also wakes the writer thread.
+        // The old segment files can be freed only after something has been written to the new segment. Submit a
+        // harmless record for that purpose, which also wakes the writer thread.
         submit(new LogBatch(LogBatch.UNAWAITED).add(new NodeRecord(LogFormat.RECORD_START, (byte) 0, start, "")));
     }
 

@@ -174,9 +174,9 @@ public final class NodeLog implements AutoCloseable {
      * <p>If the calling thread cannot write the batches itself, the log's writer thread writes them, and this method
      * returns immediately.
      *
-     * @param starved whether the calling thread is short of CPU time. If true, the calling thread writes the batches
-     *     itself even with more records or a slower disk than usual. The thread would otherwise spend the same time
-     *     waiting for a CPU.
+     * @param starved whether the calling thread is short of CPU time. Such a thread has to wait for a CPU anyway, so
+     *     waiting for the disk costs it little. If true, the thread therefore writes the batches itself even if they
+     *     have many records or the disk is slower than usual.
      * @return whether the calling thread wrote the batches
      */
     public boolean commitHere(boolean starved) {

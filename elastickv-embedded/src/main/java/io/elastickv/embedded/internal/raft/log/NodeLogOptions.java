@@ -50,8 +50,9 @@ public record NodeLogOptions(
     public static final long DEFAULT_SEGMENT_BYTES = 64L << 20;
 
     /**
-     * The default preallocation step, 4 MiB. Steps of this size are as fast as preallocating a whole segment, so no
-     * background thread is needed for that. On ext4, an 8 KiB write and its sync took on average:
+     * The default number of bytes by which a segment file is extended ahead of the writes, 4 MiB. With this step,
+     * writes are as fast as in a fully preallocated file, so preallocation needs no background thread. On ext4, an 8
+     * KiB write and its sync took on average:
      *
      * <ul>
      *   <li>205 us without preallocation

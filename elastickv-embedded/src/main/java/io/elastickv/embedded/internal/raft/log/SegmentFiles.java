@@ -291,9 +291,9 @@ final class SegmentFiles {
     /**
      * Creates a small file that can later become the log segment with the number {@code sequence}.
      *
-     * <p>If the file cannot be written, for example because the disk is full, this method returns false, and the caller
-     * can continue in the current segment. Calling this method first is therefore safer than calling only
-     * {@link #create}, whose failure stops the log permanently.
+     * <p>If the file cannot be written, for example on a full disk, this method returns false and the log keeps
+     * working. In contrast, a failure in {@link #create} stops the log permanently, so it is safer to call this method
+     * first.
      */
     boolean allocateSpare(long sequence) {
         Path spare = options.directory().resolve(LogFormat.spareName(sequence));

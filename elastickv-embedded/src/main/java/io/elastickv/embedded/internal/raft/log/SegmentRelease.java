@@ -97,8 +97,8 @@ final class SegmentRelease {
     void shrink() {
         try {
             files.deleteSpares();
-            // An earlier attempt to shrink the log may still be waiting for a Raft group to compact its entries.
-            // Starting another segment during that wait would only make the log larger.
+            // Shrinking begins by starting a new segment. Skip that step if an earlier shrink is still waiting for a
+            // Raft group to compact its entries, because yet another segment would only make the log larger.
             if (!files.isShrinking()) {
                 if (files.allocateSpare(segments.sequence() + 1)) {
                     segments.startNext();

@@ -49,8 +49,8 @@ final class SparseIndex {
     private final LocationStore store;
 
     /**
-     * The locations of the entries from the last indexed entry (point) onward. Empty if those locations are already in
-     * {@link #store}.
+     * The file locations of the newest entries, starting with the last entry that this sparse index lists. Empty once
+     * these locations have been moved to {@link #store}.
      */
     private final EntryLocations.Builder newest = new EntryLocations.Builder();
 
@@ -175,8 +175,9 @@ final class SparseIndex {
     record Points(long[] indexes, long[] positions, long[] handles, byte @Nullable [] newest) {
 
         /**
-         * Returns the exact locations of the indexed entry number {@code point} and of the unindexed entries that
-         * follow it. Returns null if the locations are not available. This method may read a file.
+         * Returns the exact file locations of all entries from one point of the sparse index up to the next point. A
+         * point is an entry that the index lists. Returns null if the locations are not available. This method may read
+         * a file.
          */
         @Nullable
         EntryLocations locations(int point, LocationStore store) {

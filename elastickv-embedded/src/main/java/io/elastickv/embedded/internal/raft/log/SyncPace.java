@@ -30,17 +30,19 @@ final class SyncPace {
      * The sync latency that an event loop tolerates when it is short of CPU time. Such an event loop may sync the log
      * itself if the last write and its sync took less than this limit.
      *
-     * <p>The limit equals the usual period of an operating system's CPU quota. An event loop that has used up its quota
-     * waits that long for a CPU anyway, so it can wait equally long for the disk.
+     * <p>An operating system usually grants a CPU quota per 100 ms. An event loop that has used up its quota must wait
+     * for the next period anyway. Waiting up to 100 ms for the disk is therefore acceptable too.
      *
      * <p>The measured latency of a sync includes any wait for a CPU, so the disk may be faster than it appears.
      */
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * Sets how fast the time budget for slow log writes refills. The duration of each slow write, on any thread, is
-     * subtracted from the budget. The budget grows again by {@code 1 / PARTS} of the elapsed time. While the budget is
-     * exhausted, {@link #isQuick} returns false, so event loops leave the syncing to the writer thread.
+     * Limits slow log writes to about a tenth ({@code 1 / PARTS}) of the elapsed time. If slow writes take more time
+     * than that, {@link #isQuick} returns false, and event loops leave the syncing to the writer thread.
+     *
+     * <p>The limit works like a token bucket. Each slow write, on any thread, subtracts its duration from a budget. The
+     * budget regains 1 ms in every {@code PARTS} ms.
      */
     private static final int PARTS = 10;
 
@@ -48,8 +50,8 @@ final class SyncPace {
      * The maximum allowance for slow log writes. Each slow write uses up its duration from the allowance, and the
      * allowance refills over time. While the allowance is used up, event loops leave the syncing to the writer thread.
      *
-     * <p>A disk that several nodes share stalls for tens of milliseconds a few times per second. This value is large
-     * enough that one such stall does not stop the event loops from writing the log themselves.
+     * <p>A disk that several nodes share stalls a few times per second, for tens of milliseconds each time. The value
+     * is chosen so that event loops keep writing the log themselves after a single stall.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

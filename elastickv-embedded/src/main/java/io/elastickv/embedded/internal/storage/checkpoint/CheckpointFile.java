@@ -3,16 +3,18 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 /**
  * The description of one data file in a checkpoint's manifest.
  *
+ * <p>Two bucket files of the same replica have the same entries if their {@code slots} and {@code lastChange} are
+ * equal. That rule does not hold across replicas, because each replica divides the history of key changes into blocks
+ * in its own way (ADR 0046).
+ *
  * @param kind the type of the file's contents
  * @param number the number from which the file's name is derived; each replica numbers its files independently
  * @param length the length of the file in bytes
  * @param crc32c the CRC-32C checksum of the whole file
  * @param slots the slot range that the file covers. A bucket file holds key-value entries, all of which lie in this
  *     range. A file of client sessions covers the whole shard, from its first slot to its last slot.
- * @param lastChange for a bucket file, the index of the last log entry that changed the bucket; for a sessions file,
- *     the checkpoint's index. Two bucket files of one replica have the same entries if {@code slots} and
- *     {@code lastChange} are equal. Files of different replicas may still differ, because each replica packs the
- *     changes recorded for watches in its own way (ADR 0046).
+ * @param lastChange the index of the last log entry that changed the file's bucket. For a file of client sessions, the
+ *     value is the checkpoint's index.
  * @param keys the number of keys in a bucket file, or 0 for a sessions file
  * @param keyBytes the approximate total length of the keys, which is used to size the off-heap maps when the file is
  *     loaded

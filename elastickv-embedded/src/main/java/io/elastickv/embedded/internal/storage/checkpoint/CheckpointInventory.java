@@ -50,9 +50,9 @@ final class CheckpointInventory {
      * The numbers of the data files that a new checkpoint may reuse. A file qualifies if this process wrote the file
      * from the replica's state, or loaded the replica's state from the file.
      *
-     * <p>Being intact does not make a data file reusable, because the same state can be stored in different ways. The
-     * changes recorded for a watch are packed into blocks, whose boundaries can vary (ADR 0046). A file with other
-     * boundaries than the replica's current state would not fit the rest of the new checkpoint.
+     * <p>A data file from another replica cannot be reused just because it is intact. Replicas may divide the same
+     * history of key changes into different blocks (ADR 0046). A checkpoint that mixed the other replica's blocks with
+     * this replica's blocks would be inconsistent.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 
@@ -296,8 +296,8 @@ final class CheckpointInventory {
             deleteQuietly(temporary);
             throw e;
         }
-        // The manifest has been renamed and may now survive a crash. Keep the manifest's data files even if the next
-        // sync fails.
+        // The manifest now has its final name, so a restart may find the manifest even if the sync below fails. The
+        // manifest's data files must therefore no longer be deleted as unfinished.
         damagedManifests.remove(manifest.index());
         for (CheckpointFile file : manifest.files()) {
             unfinished.remove(file.name());

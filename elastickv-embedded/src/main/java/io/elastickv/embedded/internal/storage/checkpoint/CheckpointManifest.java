@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param files the data files in reading order; methods with an {@code int file} parameter expect a position in this
  *     list
  * @param versionOffset the amount that the shard adds to a log index to compute the version of a written entry
- * @param given the slots that the shard has handed to another shard in a merge, while still storing their entries; null
- *     if there are no such slots
+ * @param given the slots that this shard no longer owns but still stores, because a merge has moved them to another
+ *     shard; null if there are none
  * @param sessionsVersion the format version of the contents of the sessions file, at least 1
  */
 public record CheckpointManifest(

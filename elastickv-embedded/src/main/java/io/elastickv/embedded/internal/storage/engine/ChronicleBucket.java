@@ -33,8 +33,8 @@ final class ChronicleBucket implements Bucket {
     private static final int EXPIRY_OFFSET = VERSION_OFFSET + Long.BYTES;
 
     /**
-     * The size of a large value's ID (a long) followed by an int. In an entry that refers to a large value, the int is
-     * the value's length. In the key of one piece of the value, the int identifies the piece.
+     * The size of a reference to a large value, which is stored in pieces. A reference is the value's ID (a long) and
+     * an int. In the value's entry, the int is the total length. In the key of a piece, the int identifies the piece.
      */
     private static final int REFERENCE_BYTES = Long.BYTES + Integer.BYTES;
 

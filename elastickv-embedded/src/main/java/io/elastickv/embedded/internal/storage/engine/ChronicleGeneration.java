@@ -255,7 +255,10 @@ final class ChronicleGeneration {
         return entries > maxEntries || bytes() > maxBytes || fewTiersLeft;
     }
 
-    /** Returns whether an entry was written after both the last removal and the last call of this method. */
+    /**
+     * Returns whether the map has been written since the last call of this method. Writes that were followed by a
+     * removal do not count.
+     */
     boolean takeWritten() {
         boolean result = written;
         written = false;

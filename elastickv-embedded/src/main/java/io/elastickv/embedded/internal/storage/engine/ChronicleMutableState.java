@@ -5,10 +5,12 @@ import net.openhft.chronicle.hash.VanillaGlobalMutableState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A precompiled implementation of {@link VanillaGlobalMutableState}. Without this class, Chronicle Map generates and
- * compiles an implementation when the first map is created. That compilation takes one or two seconds and requires the
- * module {@code jdk.compiler}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle
- * looks up.
+ * A precompiled implementation of Chronicle Map's {@link VanillaGlobalMutableState}. Chronicle Map would otherwise
+ * generate and compile one when the first map is created. That takes one or two seconds and requires the module
+ * {@code jdk.compiler}.
+ *
+ * <p>Chronicle Map looks for its generated class by name. {@link ChronicleClasses} loads a copy of this class under
+ * that name.
  *
  * <p>The memory layout matches the generated class, which has five fields of 24, 40, 40, 32 and 64 bits.
  */

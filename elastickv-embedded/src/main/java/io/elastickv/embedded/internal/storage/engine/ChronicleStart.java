@@ -93,7 +93,7 @@ final class ChronicleStart {
      * default, Chronicle frees memory on a background thread and in a shutdown hook. The thread and the hook would
      * remain until the JVM exits.
      *
-     * <p>If other code in the JVM has already started the background releaser, this method does not stop it.
+     * <p>If other code in the JVM has already started Chronicle's thread for freeing memory, that thread keeps running.
      */
     private static void startReleaserWithoutThread() {
         boolean first = PriorityHook.getRegisteredHook() == null;

@@ -34,8 +34,8 @@ final class ChronicleTable {
     private static final long MIN_SAVED_BYTES = 64 << 10;
 
     /**
-     * The least unused memory for which a map that is still being written is replaced. Copying such a map delays its
-     * writers, and their new entries may reuse the memory anyway.
+     * A map that is still receiving writes is shrunk only if shrinking saves at least this many bytes. Shrinking delays
+     * the writers, and their new entries may soon fill the unused memory anyway.
      */
     private static final long MIN_SAVED_BYTES_WHILE_WRITTEN = 1 << 20;
 
@@ -179,8 +179,8 @@ final class ChronicleTable {
     }
 
     /**
-     * Chooses the capacity of the next map that will hold the keys of {@code part}. If the keys would need too large a
-     * map, this method first divides {@code part} into halves. {@code part.current} must be null.
+     * Chooses the capacity of the next map for {@code part}, which is one section of this hash table. If that map would
+     * be too large, the method divides the section in two and sizes each half. {@code part.current} must be null.
      */
     private void resize(Part part, TableSize contents, int factor) {
         if (contents.bytes() * Math.min(factor, 2) > maxMapBytes && contents.entries() > 1) {

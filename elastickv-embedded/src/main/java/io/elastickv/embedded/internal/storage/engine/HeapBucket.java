@@ -22,8 +22,11 @@ final class HeapBucket implements Bucket {
     private static final int SHRINK_FACTOR = 8;
 
     /**
-     * A key of the hash map. {@link Arrays#hashCode} would give many consecutive binary numbers the same hash code, so
-     * this class uses a larger multiplier. Keys are comparable so that deliberate collisions cost only a tree search.
+     * A key of the hash map. The hash function uses a larger multiplier than {@link Arrays#hashCode}, which often
+     * collides for keys that are binary counters.
+     *
+     * <p>Keys are {@link Comparable}, so the hash map can keep colliding keys in a search tree. Lookups then stay fast
+     * even if a client causes collisions on purpose.
      */
     private record HashedKey(byte[] bytes, int hash) implements Comparable<HashedKey> {
 

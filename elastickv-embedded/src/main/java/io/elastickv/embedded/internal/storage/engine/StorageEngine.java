@@ -53,7 +53,8 @@ public enum StorageEngine {
     /**
      * Creates an empty bucket.
      *
-     * @param expected the checkpoint file that will be loaded into the bucket, or null if the contents are unknown
+     * @param expected the checkpoint file that will be loaded into the bucket, which helps to choose the bucket's size;
+     *     null if the future contents are unknown
      */
     public Bucket newBucket(StorageOptions options, @Nullable CheckpointFile expected) {
         return this == HEAP ? new HeapBucket() : new ChronicleBucket(options, expected);

@@ -82,9 +82,9 @@ final class GroupCounts {
         }
 
         /**
-         * Updates one block of 64 slots after keys were added (a positive {@code change}) or removed. Adds
-         * {@code change} to the block's key count. The slots in {@code slotBits} are marked as occupied after an
-         * addition, and as empty after a removal.
+         * Records that keys were added to or removed from one block of 64 slots. {@code change} is added to the block's
+         * key count. If {@code change} is positive, the slots in {@code slotBits} are marked as occupied. Otherwise
+         * they are marked as empty.
          */
         void change(int block, long slotBits, long change) {
             AtomicLongArray chunk = chunk(block / CHUNK_BLOCKS);

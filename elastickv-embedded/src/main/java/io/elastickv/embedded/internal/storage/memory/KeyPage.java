@@ -105,8 +105,9 @@ final class KeyPage {
     static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
         KeyPage keys = new KeyPage(page, 0);
         keys.seek(interval.from());
-        // To rebuild a key, copy its omitted prefix from the previous key. The key before the first record has not been
-        // decoded, but interval.from() starts with the same prefix, so use that instead.
+        // A record omits the prefix that its key shares with the previous key. For the first record to read, the
+        // previous key has not been decoded. interval.from() starts with the same prefix, so copy the prefix from
+        // there.
         byte[] previous = interval.from();
         byte[] to = interval.to();
         for (int at = keys.start; at < keys.length; at = keys.end) {
@@ -151,10 +152,10 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // Invariant: the previous key is less than the search key, and their first "matched" bytes are equal. The
-            // current key has "shared" leading bytes in common with the previous key. If shared > matched, the current
-            // key repeats the byte that made the previous key too small, so skip it. If shared < matched, the current
-            // key is greater than the search key.
+            // The previous key was too small, and agreed with the search key in its first "matched" bytes. The current
+            // key agrees with the previous key in its first "shared" bytes. For example, search for "abd" after the key
+            // "abb", so matched is 2. The next key "abbx" has shared = 3, so it is too small as well. A next key "ac"
+            // has shared = 1, so it is past the search key. Only shared == matched requires comparing bytes.
             if (shared > matched) {
                 continue;
             }

@@ -63,8 +63,8 @@ final class KeyScan {
             return from;
         }
         int endHash = (int) Math.min(ScanIndex.END, endOrder - ScanPosition.order(slot.number, 0));
-        // Read ahead by the number of keys skipped so far (such as expired keys). Each read of a small slot sorts the
-        // whole slot, so many small reads would be slow.
+        // If the scan has skipped many keys (such as expired ones), it will probably skip more, so read more keys at
+        // once. Many short reads would be slow, because each read of a small slot sorts all its keys.
         int wanted = limit - found.size();
         ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
         long nowMillis = slot.logTimeMillis();

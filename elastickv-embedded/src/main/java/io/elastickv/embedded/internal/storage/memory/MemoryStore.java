@@ -370,9 +370,9 @@ public final class MemoryStore implements ShardStore {
     /**
      * Returns the current slot table, or throws an exception if this store no longer owns the slot.
      *
-     * <p>The method must read the table first and check the ownership second. In the opposite order, a split and a
-     * {@link #clear} could run between the two steps. The method would then return a new, smaller table that lacks the
-     * slot.
+     * <p>Read the table before checking the ownership. In the opposite order, a split could take the slot away right
+     * after the check. A following {@link #clear} would install a smaller table, and this method would return a table
+     * without the slot.
      */
     private SlotTable tableWith(int slot) {
         SlotTable current = table;

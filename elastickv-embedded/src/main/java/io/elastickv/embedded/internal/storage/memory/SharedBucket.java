@@ -10,9 +10,9 @@ import java.util.List;
  * slots can belong to different stores. The bucket is closed when the last slot stops using the bucket. This class is
  * thread-safe.
  *
- * <p>A bucket accepts each slot number only once. Two {@link Slot} objects with the same number can exist, for example
- * while a merge copies a slot to another shard on the same node. If both objects used the same bucket, their keys would
- * collide.
+ * <p>A node can hold two copies of one slot, for example while a merge copies the slot between two local shards. The
+ * copies have the same keys, so they must not share a bucket. A bucket therefore refuses a second {@link Slot} with the
+ * same number.
  */
 final class SharedBucket {
 

@@ -87,8 +87,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Returns whether the bucket's entry for a key can be trusted. If the result is false, the key does not exist, and
-     * any entry in the bucket is a leftover of a range delete.
+     * Returns false if the key certainly does not exist, even if the bucket still has an entry for the key. Such an
+     * entry is a leftover of a range delete. If the result is true, the caller can look the key up in the bucket.
      */
     boolean mayBeLive(byte[] key) {
         return deadKeys == null || keys.contains(key);
@@ -229,8 +229,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
         changeCount++;
         KeyTree removed = keys.cut(interval);
         countKeys(-removed.size(), 0);
-        // Update the key counters of the maps and of the system keys. A map's keys are adjacent in key order, so each
-        // map takes only one step.
+        // Subtract the deleted keys from the counters of maps and system keys. All keys of one map are adjacent, so one
+        // loop iteration handles a whole map.
         for (byte[] reserved : ReservedKeys.prefixes()) {
             KeyInterval candidates = KeyInterval.withPrefix(reserved);
             long end = removed.rank(candidates.to());
@@ -247,8 +247,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Updates the counters for the deleted key at position {@code rank} in {@code removed}. If the key belongs to a
-     * map, the same call also handles all other deleted keys of that map. Returns the number of keys handled.
+     * Subtracts deleted keys from the key counters, and returns how many keys were subtracted. The method subtracts the
+     * key at position {@code rank} in {@code removed}. If that key belongs to a map, the method subtracts all deleted
+     * keys of the map at once.
      */
     private long subtractGroupAt(KeyTree removed, long rank) {
         byte[] key = removed.slice(rank, rank + 1).get(0);
