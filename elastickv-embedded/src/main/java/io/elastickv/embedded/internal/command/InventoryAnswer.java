@@ -14,7 +14,7 @@ import java.util.List;
  */
 public record InventoryAnswer(int lastSlot, List<Item> items, boolean more) implements SlotAnswer.OfService {
 
-    /** The ID of a watch consists of a key, its length and a flag byte. */
+    /** The maximum length of an item's ID. The ID of a watch consists of a key, the key's length and a flag byte. */
     static final int MAX_ID_BYTES = CommandLimits.MAX_KEY_BYTES + 8;
 
     /**

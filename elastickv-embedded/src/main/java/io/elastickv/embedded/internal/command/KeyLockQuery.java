@@ -15,7 +15,8 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
     TransactionId owner();
 
     /**
-     * Locks keys of the shard that owns {@code slot}, either all of them or none.
+     * Locks several keys atomically: either all of the keys are locked, or none is. The request goes to the shard that
+     * owns {@code slot}.
      *
      * @param shared the keys that other attempts may lock as shared keys too
      * @param exclusive the keys that no other attempt may lock

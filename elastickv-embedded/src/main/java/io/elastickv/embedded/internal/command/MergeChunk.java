@@ -13,8 +13,8 @@ import java.util.List;
  *
  * @param logTimeMillis the latest timestamp in the log of the shard that gives the slots away. The receiving shard
  *     needs this time so that entries that have expired stay expired.
- * @param versionFloor an upper bound for the key versions that the shard which gives these slots away has assigned in
- *     them
+ * @param versionFloor a version that is at least as high as every key version that the old owner has assigned in these
+ *     slots
  * @param entries the entries of the slots, including expired entries, whose expiry must still be reported to watches
  * @param sessions all sessions of the old owner
  */

@@ -15,8 +15,8 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
      * Reads keys of one slot for a transaction while the second cluster version is active. The result is
      * {@link TransactionAnswer.Observed}.
      *
-     * @param yields affects only replicas of release 0.1, which let a waiting writer of the keys go first if the flag
-     *     is set. Later releases queue writers at the leader and ignore the flag.
+     * @param yields whether this read lets a waiting writer of the same keys go first. Only replicas of release 0.1 use
+     *     this flag. Later releases ignore the flag, because they queue writers at the leader.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
 

@@ -115,7 +115,8 @@ final class Admission {
      */
     void await(ShardOperation operation, int operationBytes, Runnable start) {
         queueFor(operationBytes).add(new Waiting(operation, operationBytes, start));
-        // Capacity may have been released just now by a thread that still saw an empty queue.
+        // Another thread may have released capacity just before this operation was queued. That thread found the queue
+        // empty and started nothing, so check again here.
         admitWaiting();
     }
 
@@ -153,9 +154,9 @@ final class Admission {
     /**
      * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
      *
-     * <p>A queued operation is normally admitted when another operation finishes, but a race can prevent that. An
-     * operation that is being rejected briefly counts as in flight, so the node may look full at just that moment. This
-     * method admits the queued operations that were missed in this way.
+     * <p>Normally each finishing operation admits the queued operations, but a race can leave them in the queue. An
+     * operation that is about to be rejected briefly counts as in flight. If another operation finishes at that moment,
+     * the node still looks full and nothing is admitted. This method makes up for that.
      */
     void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();

@@ -87,8 +87,9 @@ final class AnswerHandler implements Attempts.Outcomes {
         operation.ticket = ticket;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
-            // No ticket means that the deadline is near, so just wait for the deadline. If a further attempt timed
-            // out, the caller would not know whether the operation had an effect.
+            // The leader keeps no place in its queue (no ticket) because the deadline is near. Do not send another
+            // attempt, and let the operation fail at the deadline. Another attempt could time out, and the caller would
+            // then not know whether the operation had an effect.
             client.retryIn(operation, operation.deadlineNanos - client.loop().nowNanos());
         } else {
             boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;

@@ -169,8 +169,8 @@ final class Attempts {
             endpoint.group().wake();
         }
         String target = replicas.leaderOrNext(leader, write);
-        // If no leader is known, do not ask the target to relay the command. The target then answers with the leader's
-        // name, so that later commands go directly to the leader.
+        // Ask the target to relay the command only if the leader is known. If the leader is unknown, it is better that
+        // the target refuses the command and names the leader. Later commands can then go directly to the leader.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(

@@ -61,9 +61,9 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
     @Override
     public void answered(QueryResult result) {
         unlessDropped(() -> {
-            // If the query is still blocked, normally wait again. The lock table wakes the query when the blocking
-            // transaction ends, but only if the table knows that transaction. So if an unknown transaction blocks the
-            // query twice in a row, return the result instead of waiting.
+            // A query that is still blocked normally waits again. There is one exception: the same transaction has
+            // blocked the query twice in a row, and the lock table does not know that transaction. The table could
+            // never wake the query in that case, so return the result "blocked" to the caller.
             if (result instanceof QueryResult.Blocked again
                     && (!again.equals(lastResult) || table.hasIntent(again.blocker()))) {
                 await(again);

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>A transaction that may already hold locks lets its prepare or commit wait only for younger transactions. This
- *       rule covers waiting for another prepare, another commit, and prepared writes. Since only older transactions
- *       wait for younger ones, these waits cannot form a cycle. All other requests can therefore safely wait for a
- *       prepare or commit.
- *   <li>A transaction takes its key locks shard by shard, from the lowest slot to the highest. If a transaction later
- *       requests locks out of this order, that request never waits for a key lock.
+ *   <li>A prepare or commit of a transaction that may hold locks never waits for an older transaction. It may wait for
+ *       the prepare, the commit or the prepared writes of a younger transaction. All these waits lead from older to
+ *       younger transactions, so they cannot form a cycle. Any other request can thus safely wait for a prepare or
+ *       commit.
+ *   <li>A transaction locks its keys in a fixed order: shard by shard, from the lowest slot to the highest. A lock
+ *       request that breaks this order never waits for another transaction's key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other
  *       request.
  * </ul>
@@ -36,9 +36,9 @@ final class Conflicts {
     /**
      * The lifetime of a key lock.
      *
-     * <p>This time also limits how long a plain write waits for key locks and for other queued requests. The
-     * documentation promises a delay of less than two seconds. The limit is 200 ms lower, to leave time for replicating
-     * the write.
+     * <p>A plain write also waits at most this long for key locks and for other queued requests. The documentation
+     * promises that such a write is delayed by less than two seconds. The value of 1.8 seconds leaves 200 ms for
+     * replicating the write.
      */
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
 
@@ -143,8 +143,9 @@ final class Conflicts {
                 waiter = readers.predecessor(request);
             }
             if (waiter != null) {
-                // Do not wait for a write that has already waited longer than the maximum delay. That write is stuck
-                // behind a prepared transaction, and must not stall other writes.
+                // A write waits behind an earlier write only until that earlier write has used up its maximum waiting
+                // time. If the earlier write is still queued then, a prepared transaction is blocking it. Later writes
+                // must not be held up as well.
                 long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
                 if (maxNanos > 0) {
                     return new WaitFor(waiter, maxNanos);

@@ -44,9 +44,9 @@ final class KeyRelief {
     /**
      * The maximum factor by which the estimated cost of a write may grow from one second to the next.
      *
-     * <p>The cap prevents a feedback loop. The measured time includes unrelated work on the machine, so the cost per
-     * write looks higher when there are fewer writes. A higher estimate would admit fewer writes, which would raise the
-     * estimate again.
+     * <p>Without this cap, the rate limit could keep tightening itself. The measured time includes unrelated work on
+     * the machine, and is divided by the number of writes. Fewer writes therefore make each write look more expensive.
+     * A higher cost lowers the rate limit, which leads to even fewer writes.
      */
     private static final double MAX_COST_GROWTH = 1.1;
     /** The capacity of a bucket, in seconds' worth of tokens. This capacity lets short bursts pass. */
@@ -173,8 +173,9 @@ final class KeyRelief {
     }
 
     /**
-     * Recomputes the token rate of each key as a share of the writes per second that one thread could process at the
-     * current cost of a write.
+     * Recomputes how many writes per second each rate-limited key is allowed. The method first estimates how many
+     * writes per second one thread can process. The fraction {@link #SHARE} of that capacity is then divided equally
+     * among the keys.
      */
     private void updateRate(long nowNanos) {
         rateUpdatedNanos = nowNanos;

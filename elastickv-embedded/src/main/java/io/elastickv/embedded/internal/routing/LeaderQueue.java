@@ -255,8 +255,8 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
          * understands only ordinary command results. For such a client, there are two cases:
          *
          * <ul>
-         *   <li>A prepare is not proposed, and gets the result {@code Blocked}. Even if an earlier attempt of the
-         *       prepare was applied, this answer is safe, because the client then aborts the transaction in all slots.
+         *   <li>A prepare is answered with {@code Blocked} and is not proposed. The client then aborts the transaction
+         *       in all slots. That abort also undoes any earlier attempt of the prepare that was applied.
          *   <li>A command other than a prepare is proposed despite the conflict. The command may be a retry of a
          *       command that was already applied. Only applying the log entry reveals the true result.
          * </ul>

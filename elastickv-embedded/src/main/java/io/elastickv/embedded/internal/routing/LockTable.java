@@ -105,8 +105,8 @@ final class LockTable {
     /**
      * Returns the prepared transactions that keep other requests waiting. The leader may abort these transactions.
      *
-     * <p>A transaction is not included if only prepares and commits are waiting for it. One slow commit is no reason to
-     * abort another.
+     * <p>Waiting prepares and commits are ignored here. A transaction should not be aborted merely because it slows
+     * down the commit of another transaction.
      */
     Set<TransactionId> blockingTransactions() {
         Set<TransactionId> blocking = new HashSet<>();
@@ -118,8 +118,8 @@ final class LockTable {
                         .forEach(blocker -> blocking.add(blocker.transaction()));
             }
         }
-        // Also add the transactions for which queries are waiting. The search above can miss them, because the keys
-        // recorded for a query do not always include the key that blocked the query.
+        // Also add every transaction for which a query is waiting. The loop above finds transactions by the keys in a
+        // request's footprint, and a query's footprint does not always list the blocked key.
         intentWaiters.forEach((transaction, waiters) -> {
             if (waiters.stream().anyMatch(waiter -> waiter.kind == Kind.READ)) {
                 blocking.add(transaction);

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaChooser {
 
     /**
-     * Even if the leader appears unreachable, every fourth attempt still goes to the leader. A healthy leader can
-     * appear unreachable while the connection to it is new.
+     * While the leader appears unreachable, one in this many attempts is still sent to the leader. The leader may be
+     * healthy, and appear unreachable only because the connection has just been opened.
      */
     private static final int ATTEMPTS_PER_SILENT_LEADER = 4;
 
@@ -59,7 +59,10 @@ final class ReplicaChooser {
         return lastReader; // Null selects the replica as for any other key.
     }
 
-    /** Returns the leader, unless the leader is unreachable and another replica may know its successor. */
+    /**
+     * Returns the node to try next, which is normally the leader. If the leader is unknown or unreachable, prefers
+     * another replica, because that replica may know a new leader.
+     */
     String leaderOrNext(@Nullable String leader, ShardOperation operation) {
         if (leader == null || leader.equals(self)) {
             return nextTarget();

@@ -141,8 +141,9 @@ public final class Requests {
                 slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
         ShardEndpoint local = client == null ? null : client.local();
         if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
-            // This request waits for other requests, so it must not count toward the node's limits. Otherwise it could
-            // use up the capacity that those other requests need.
+            // A long poll or a request for key locks waits until other requests have run. It must not count toward the
+            // node's limits on requests in flight. Otherwise waiting requests could fill the limits and keep out the
+            // requests that they are waiting for.
             boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
             submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
             return;

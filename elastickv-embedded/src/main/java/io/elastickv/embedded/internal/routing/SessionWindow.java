@@ -93,8 +93,8 @@ final class SessionWindow {
     }
 
     /**
-     * Returns whether a new session should be opened, either because there is no session or because a few old commands
-     * keep the current session full.
+     * Returns whether a new session should be opened. That is the case if there is no session yet. It is also the case
+     * if a few old, unanswered commands keep the current session from assigning further sequence numbers.
      */
     boolean wantsAnother() {
         return current == null || (current.isFull() && current.inFlight < FEW_COMMANDS && replaced < MAX_REPLACED);
@@ -230,8 +230,11 @@ final class SessionWindow {
     }
 
     /**
-     * Returns the oldest unanswered sequence number in the write's session, which is at most the write's own number.
-     * Returns 0, which acknowledges nothing, if the session has been lost.
+     * Returns the acknowledgment to send with a write. The shard may discard the results of all sequence numbers below
+     * the returned number.
+     *
+     * <p>The result is the oldest unanswered sequence number of the write's session, and is never above the write's own
+     * number. If the session has been lost, the result is 0, so that the shard discards nothing.
      */
     long ackedBelow(ShardOperation.Write write) {
         Place oldest = write.place == null ? null : write.place.session.places.peek();

@@ -20,9 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <p>If an operation's slot moves to another shard, the operation continues at the new shard (ADR 0014). A command that
  * has certainly not been applied gets a new sequence number there.
  *
- * <p>A command that may already have been applied keeps its session and sequence number when it moves. The new shard
- * has a copy of the session's results and can thus detect the duplicate. Until the command ends, the old session counts
- * the command as unanswered, so that the stored result is not acknowledged and discarded.
+ * <p>If a command may already have been applied, the command goes to the new shard with its old session and sequence
+ * number. The new shard has a copy of the session's results, so it recognizes a duplicate.
+ *
+ * <p>A command that has moved to another shard still counts as unanswered in its old session, until the command ends.
+ * Otherwise the session could tell a shard to discard the command's stored result too early.
  */
 final class ShardClient implements EventLoop.Ticker {
 

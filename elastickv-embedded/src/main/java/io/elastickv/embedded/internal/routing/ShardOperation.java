@@ -101,8 +101,8 @@ abstract class ShardOperation {
          */
         boolean needsResultFromLog;
         /**
-         * The size of the command if a {@link Reservation} covers the command, so that the node's limits do not count
-         * the command separately. Otherwise 0.
+         * The size of the command if its capacity was reserved in advance through a {@link Reservation}, and
+         * otherwise 0. The node's limits on requests in flight do not count such a command a second time.
          */
         int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */
@@ -111,8 +111,9 @@ abstract class ShardOperation {
         @Nullable
         ClientSession home;
         /**
-         * Tells the shard that the results of all lower sequence numbers may be discarded. The value is saved here when
-         * the command moves to another shard, and is sent with the attempts there.
+         * The sequence number below which a shard may discard the results of this command's session. When the command
+         * moves to another shard, the session's current value is saved in this field. The attempts at the new shard
+         * send the saved value.
          */
         long ackedBelow;
         /** The command's position in its session. Only the event loop of {@link #home} uses this field. */
@@ -151,9 +152,9 @@ abstract class ShardOperation {
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */
         final long maxStalenessNanos;
         /**
-         * Null except for a query about several slots. For such a query, this is the route table according to which one
-         * shard owns all the slots. If the slots move, the query is not rerouted. Instead, the caller groups the slots
-         * by shard again.
+         * For a query about several slots, the route table that the caller used to group those slots by shard. Null for
+         * any other query. If some of the slots move, the query is not rerouted. The caller must then group the slots
+         * again.
          */
         final @Nullable RouteTable dividedBy;
 

@@ -173,8 +173,8 @@ public final class ShardRoute {
     }
 
     /**
-     * Records that the local replica has lost contact with the leader of the given term, or has never known that
-     * leader.
+     * Records that the leader of the given term is unknown. Called when the local replica has lost contact with the
+     * leader, or has not yet learned of a leader in that term.
      *
      * @return whether the known term or leader changed
      */

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Collects the changes for one {@link ChangeBlock}. Each change is encoded as soon as it is added, while the key and
- * value are still in the processor's cache. The exception is a builder that holds only one change, because a block with
- * one change is stored in a different format.
+ * Collects and encodes the changes for one {@link ChangeBlock}.
+ *
+ * <p>A change is encoded as soon as it is added, while its key and value are still in the processor's cache. Only the
+ * first change is not encoded until a second change arrives, because a block with a single change has a different
+ * format.
  */
 final class BlockBuilder {
     private static final int MAX_VARINT_BYTES = 10;

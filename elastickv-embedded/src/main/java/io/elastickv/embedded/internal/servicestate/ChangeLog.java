@@ -137,8 +137,8 @@ final class ChangeLog {
      * Drops the oldest change, and returns the position of the last dropped change. The log must not be empty, and
      * {@link #endDropping} must be called before the command ends.
      *
-     * @param excessBytes the number of bytes that the caller is going to drop from this log in any case. If the oldest
-     *     block is no larger than this number, the whole block is dropped without being read.
+     * @param excessBytes the total number of bytes that the caller still has to drop from this log. If the whole oldest
+     *     block fits into this number, the method drops the whole block at once, without reading it.
      */
     ChangePosition dropOldest(long excessBytes) {
         if (unpacked.isEmpty() && !blocks.isEmpty()) {

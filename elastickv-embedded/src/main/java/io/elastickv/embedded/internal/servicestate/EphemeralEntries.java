@@ -121,7 +121,10 @@ final class EphemeralEntries {
         }
     }
 
-    /** Reports the slots in which the deletion of an ephemeral value was postponed and is now possible. */
+    /**
+     * Reports the slots in which an ephemeral value can now be deleted. The deletion of such a value was postponed
+     * because a transaction had locked the key, and that lock is now gone.
+     */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         orphans.values().stream()
                 .filter(orphan -> intents.blocker(orphan.name(), true, clockMillis) == null)

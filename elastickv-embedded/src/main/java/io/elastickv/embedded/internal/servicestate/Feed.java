@@ -58,8 +58,9 @@ final class Feed {
      * <p>Histories with the same floor are always joined, because that loses no changes. Histories that came from the
      * same merged shard usually have the same floor.
      *
-     * <p>If too many histories remain, histories with different floors (start positions) are joined too. Such a join
-     * loses the changes between the two floors, so the pair with the closest floors is joined first.
+     * <p>If there are still too many histories, histories with different start positions are joined too. The joined
+     * history starts at the later position, so the changes before that position are lost. To lose few changes, the
+     * method first joins the pair whose start positions are closest.
      */
     void joinHistories() {
         while (true) {
@@ -136,7 +137,8 @@ final class Feed {
                 if (history == null || history.expiresAtMillis - nowMillis < RETENTION_MILLIS - RENEWAL_MILLIS) {
                     return UNWATCHED;
                 }
-                // A cursor can be ahead of the shard if the shard was started from old copies of its directories.
+                // Also reject a cursor whose version is higher than the shard's version. That can happen if the shard
+                // was restarted from an old copy of its data directories.
                 if (from.compareTo(history.floor) < 0 || from.version() > version) {
                     return new Changes(Changes.Status.TOO_OLD, List.of());
                 }

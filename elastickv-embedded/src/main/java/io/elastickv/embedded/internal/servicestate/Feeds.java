@@ -40,13 +40,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Feeds {
     /**
-     * The size and the age of the shard's recorded changes after the last command. {@code oldestMillis} and
-     * {@code nextExpiryMillis} may be earlier than the true times, but are never later. Each is {@link Long#MAX_VALUE}
-     * if there is nothing that can expire.
+     * The size and the age of the changes that the shard has recorded for watches, as of the last command.
+     *
+     * <p>{@code oldestMillis} and {@code nextExpiryMillis} are lower bounds, so the true times may be later. Each is
+     * {@link Long#MAX_VALUE} if there is nothing that can expire.
      *
      * @param bytes the amount that counts toward the size limit
-     * @param storedBytes the part of {@code bytes} that the changes occupy in the store, and that dropping all changes
-     *     would free there
+     * @param storedBytes the memory that the recorded changes occupy in the store. Dropping all changes would free this
+     *     much memory there. This amount is included in {@code bytes}.
      * @param oldestMillis the log time of the oldest change
      * @param nextExpiryMillis the log time at which the first watch registration expires
      */
@@ -92,9 +93,9 @@ public final class Feeds {
     /**
      * Reads the watches from the store.
      *
-     * @param before the feeds of the shard's previous state. The histories of the slots that the shard still owns are
-     *     taken from there instead of being read again. The first slot of the previous state must not be higher than
-     *     the new first slot.
+     * @param before the instance that this one replaces, or null. For the slots that the shard still owns, the watch
+     *     histories are reused from {@code before} instead of being read from the store. The slot range of
+     *     {@code before} must start at or below the shard's new first slot.
      */
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;

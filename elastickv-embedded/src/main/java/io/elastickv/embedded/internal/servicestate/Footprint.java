@@ -118,9 +118,10 @@ public record Footprint(
     }
 
     /**
-     * Returns the keys that a transaction's command of cluster version 2 needs before it can run. All steps count as
-     * exclusive here, even a get. In version 2, a get takes an update lock: the get waits for other locks as a write
-     * does, but afterwards does not block readers.
+     * Returns the keys that must be free of locks before a transaction's command of cluster version 2 can run.
+     *
+     * <p>Even a get needs exclusive access to its key here, because in version 2 a get waits for other locks just as a
+     * write does. Once the get holds its lock, however, that lock does not block readers.
      */
     private static Footprint ofLegacyRequest(TransactionId owner, Command.AtomicBatch batch) {
         Footprint footprint = ofBatches(owner, List.of(batch), true);

@@ -11,8 +11,9 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.util.UUID;
 
 /**
- * The registration of one watch for a range of slots, together with the recent changes in those slots. The registration
- * is stored as an internal entry in the first slot of the range. A {@link ChangeLog} holds the changes.
+ * The recent changes that a shard keeps for one watch in one range of slots. A {@link ChangeLog} holds the changes.
+ * This class also holds the watch's registration for those slots, which is stored as an internal entry in the first
+ * slot of the range.
  */
 final class History {
     /** A marker byte that is appended to a stored registration if {@link #usesBlocks} is true. */
@@ -86,8 +87,8 @@ final class History {
     History divideBefore(int slot) {
         History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);
         upper.usesBlocks = usesBlocks;
-        // Move the changes of the lower slots to the new log, because there are usually fewer of them. A shard merge
-        // splits off many small slot ranges from the lower end.
+        // Give the existing change log to the upper slots, and move only the changes of the lower slots into a new log.
+        // This usually moves fewer changes, because a shard merge repeatedly splits off a few of the lowest slots.
         upper.changes = changes;
         changes = changes.removeSlotsBelow(slot);
         lastSlot = slot - 1;
@@ -175,8 +176,8 @@ final class History {
     /**
      * Drops the oldest change and returns the number of freed bytes. The caller must call {@link #save} afterwards.
      *
-     * @param excessBytes the amount that the caller is going to drop from this history in any case; this call may drop
-     *     several changes up to that amount
+     * @param excessBytes the total number of bytes that the caller still has to drop from this history. This call may
+     *     drop several changes at once if they fit into that number.
      */
     long dropOldest(long excessBytes) {
         long before = changes.bytes();

@@ -97,8 +97,9 @@ public final class Leases {
     }
 
     /**
-     * Returns the earliest time that yields a fencing token larger than all tokens of a lock so far. Fencing tokens are
-     * derived from the time. {@code queue} is the lock's stored entry.
+     * Returns the earliest time at which a lock's new fencing tokens are sure to exceed all its earlier tokens. Fencing
+     * tokens are computed from the current time, so a later time gives a larger token. {@code queue} is the lock's
+     * stored entry.
      */
     public static long millisAboveTokens(byte[] queue) {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();

@@ -41,9 +41,9 @@ public final class Liveness {
     private static final long MAX_STEP_MILLIS = 300;
 
     /**
-     * After this time without a heartbeat, the leader checks whether heartbeats are merely delayed in the log. To do
-     * so, the leader appends an empty log entry (a probe). The leader's next periodic check, about two seconds after
-     * the last heartbeat, can then abort the transaction.
+     * The time without a heartbeat after which the leader suspects that the coordinator is gone. Heartbeats may merely
+     * be delayed in the log, so the leader first appends an empty entry and waits until it is applied. The leader can
+     * then abort the transaction at its next check, about two seconds after the last heartbeat.
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
@@ -98,9 +98,9 @@ public final class Liveness {
     /**
      * Creates the tracker for a committed transaction, in the shard that recorded the commit.
      *
-     * <p>Finishing a committed transaction early does no harm, so this shard's leader does not wait for delayed
-     * heartbeats. The leaders of the transaction's other shards do wait. This leader therefore gets to finish the
-     * transaction first.
+     * <p>If heartbeats stop, this shard's leader finishes the transaction without first checking whether the heartbeats
+     * are merely delayed. That is harmless, because the transaction has already committed. The leaders of the
+     * transaction's other shards do make that check, so this leader acts before them.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);
@@ -181,7 +181,10 @@ public final class Liveness {
         working = false;
     }
 
-    /** Records that a resolution has ended or that a probe has failed. Unfinished work is started again. */
+    /**
+     * Records that the leader's attempt to commit or abort the transaction has ended, or that its empty log entry
+     * (probe) has failed. If the work is unfinished, a later {@link #check} starts it again.
+     */
     public void workEnded() {
         working = false;
     }

@@ -76,9 +76,9 @@ final class Locks {
         grant(queue);
         TicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
-        // Permits that were released, but that a finishing transaction still occupies, count as free here. Even a
-        // request that does not want to wait is queued for such permits, because they normally become available almost
-        // at once.
+        // A former holder's permits can stay occupied until a transaction that relies on them has finished. That
+        // normally takes only a moment, so count those permits as free here. A request for them is then queued instead
+        // of refused, even if the request does not want to wait.
         boolean free =
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());
@@ -191,8 +191,8 @@ final class Locks {
     }
 
     /**
-     * Reports the slots in which a lock request of cluster version 2 has expired while a session's request is waiting
-     * behind the expired request.
+     * Reports the slots in which a waiter may now get its lock, because a request ahead of the waiter has expired. Only
+     * expired requests of cluster version 2 are detected here, and only waiters that belong to a session.
      */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         recheckAtMillis.forEach((name, millis) -> {
@@ -232,7 +232,8 @@ final class Locks {
     /**
      * Applies a lock command of cluster version 2.
      *
-     * <p>Future releases must not change the effect of this command on a lock that has only version 2 requests.
+     * <p>If all requests of a lock are from cluster version 2, this command must have the same effect on the lock in
+     * every future release.
      */
     CommandResult execute(LeaseCommand command) {
         byte[] key = Leases.keyOf(command.name());

@@ -25,9 +25,9 @@ final class PendingChanges {
 
     private record Pending(History history, KeyChange change) {
         /**
-         * Returns the sort key for the changes of one command. If the history stores several changes per entry, the
-         * changes are sorted by position. Otherwise all changes get the same sort key and so stay in their original
-         * order, as in cluster version 2.
+         * Returns the key by which the changes of one command are sorted. For a history that stores changes in blocks,
+         * the key is the change's position. For any other history, the key is a constant, so that the changes keep
+         * their original order, as in cluster version 2.
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;

@@ -35,9 +35,9 @@ final class PrefixIndex<T> {
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {
-                // The candidate is not a prefix of the key, so continue the search at their common prefix. For example,
-                // with the key "abz" and the candidate "abc", continue at "ab". This skips nothing: a longer prefix,
-                // such as "abz", sorts after the candidate and would already have been found.
+                // The candidate is not a prefix of the key. Continue at the part that both have in common: for the key
+                // "abz" and the candidate "abc", continue at "ab". No match is skipped. The search runs in descending
+                // order, so it has already passed the longer prefixes of the key, such as "abz".
                 candidate = sorted.floorEntry(Arrays.copyOf(key, common));
             }
         }

@@ -74,12 +74,13 @@ final class SessionRecord implements Writable {
      * Returns whether the lease has expired and the leader should now propose to end the session in this slot. To limit
      * repeated proposals, the method returns true at most once per second.
      *
-     * <p>A replica normally starts to time a lease when the replica sees the renewal. After a restart, the replica sees
-     * old renewals again, so each lease would start over. If a renewal is already old when seen, the replica therefore
-     * also checks the renewal's timestamp against the cluster's clock, and ends the lease if it has run out.
+     * <p>A replica normally times a lease from the moment at which it sees the renewal. After a restart, the replica
+     * sees old renewals again, which would give each lease its full duration once more. To avoid that, the replica also
+     * ends such a lease when the renewal's timestamp shows that the lease has run out.
      *
-     * <p>A renewal's timestamp also looks old if the clocks have just jumped ahead. Before relying on the timestamp,
-     * the replica therefore always waits for {@link #CLOCK_MARGIN_MILLIS} on its own clock.
+     * <p>If the clocks have just jumped ahead, even a fresh renewal has a timestamp that looks old. The replica
+     * therefore ends a lease by its timestamp only after {@link #CLOCK_MARGIN_MILLIS} have passed without a further
+     * renewal. That wait is measured with the replica's monotonic clock.
      */
     boolean takeIfDue(long nowNanos, long clockMillis) {
         boolean overByClock = seenLate

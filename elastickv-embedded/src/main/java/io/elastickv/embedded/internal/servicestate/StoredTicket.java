@@ -71,8 +71,9 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
      * Returns the key under which this ticket is stored. The key's last byte encodes {@link State#belongsToSession}, so
      * one ticket can have two entries at once.
      *
-     * <p>A forced release can need two entries for one ticket. A {@code REVOKED} entry notifies the owner, and a
-     * {@code DRAINING} entry keeps the permits occupied for a prepared transaction.
+     * <p>Two entries are needed if a lock is taken from its holder by force while a prepared transaction relies on the
+     * lock. The {@code REVOKED} entry tells the holder that the lock is lost. The {@code DRAINING} entry keeps the
+     * permits occupied until the transaction has finished.
      */
     byte[] key() {
         ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());

@@ -137,7 +137,8 @@ final class TicketQueue implements Writable {
      *
      * <ul>
      *   <li>All leases in the entry ended at least {@link #ABANDONED_MILLIS} ago.
-     *   <li>A new fencing token, which is derived from the time, would be larger than the entry's last token.
+     *   <li>The entry's last fencing token need not be remembered any more. New tokens are computed from the current
+     *       time, so the time must be late enough to give a larger token.
      * </ul>
      */
     private long obsoleteAtMillis() {

@@ -59,7 +59,10 @@ final class ChangeJournal {
         this.absentKeys = new AbsentKeys(version);
     }
 
-    /** Attributes the following changes to a command. Returns false if the journal is idle and should be dropped. */
+    /**
+     * Records that the changes reported from now on belong to the command at the given log index. Returns false if no
+     * transaction has used the journal for a long time, in which case the caller should drop the journal.
+     */
     boolean beginCommand(long index) {
         commandVersion = index + versionOffset;
         return ++idleCommands <= IDLE_COMMANDS;

@@ -51,8 +51,9 @@ public final class ChunkCopy implements AutoCloseable {
     private final ChangedKeys changes;
 
     /**
-     * Supplies the final data of the copy: the client sessions, the log time and an upper bound for the versions. Null
-     * while the source shard still serves the slots.
+     * Supplies the data that is sent at the end of the copy. That data consists of the client sessions, the latest
+     * timestamp in the log, and an upper bound for the key versions. Null until the source shard has given the slots
+     * away.
      */
     private @Nullable Supplier<MergeChunk> handover;
     /**

@@ -21,7 +21,8 @@ import java.util.Set;
  *
  * <ul>
  *   <li>A shared lock needs to know when the data that was read expires.
- *   <li>A restore from a backup needs the actual expiry time for a put that keeps the key's expiry.
+ *   <li>A put may ask to keep the key's current expiry. If a restore from a backup has to apply that put, the restore
+ *       needs the expiry as a concrete time.
  * </ul>
  */
 final class IntentBatch {

@@ -54,7 +54,10 @@ final class InventoryQueries {
         return new InventoryAnswer(last, items, items.size() < prefixes.size() || items.size() == PAGE_ITEMS);
     }
 
-    /** The slot of a key depends on its hash, so the entries of the first slots are a random sample of the map. */
+    /**
+     * Counts the entries of a map, and estimates their total size from the entries in the first slots. Those entries
+     * are a random sample, because keys are assigned to slots by their hash.
+     */
     private static Item measure(ShardStore store, byte[] prefix, int first, int last, long nowMillis) {
         long entries = store.countMap(prefix, first, last, nowMillis);
         boolean estimated = entries > SAMPLE_ENTRIES;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>commands that split the shard;
  *   <li>commands that hand slots to another shard or take slots over;
- *   <li>commands that make the versions of later writes jump ahead, after a data loss or a restore from a backup.
+ *   <li>commands that raise the counter from which new key versions are taken. These are used after a data loss or a
+ *       restore from a backup.
  * </ul>
  */
 final class OwnershipExecutor {
@@ -223,9 +224,9 @@ final class OwnershipExecutor {
      * Makes the versions of later writes jump to at least the time {@code millis}, expressed in microseconds since
      * 1970.
      *
-     * <p>The new versions are larger than every version that was assigned before {@code millis}. The reason is that
-     * versions never overtake the clock, counted in microseconds. Apart from these jumps, the version grows by one per
-     * log entry, and a log gets fewer than one entry per microsecond.
+     * <p>After the jump, new versions are larger than all versions that were assigned before {@code millis}. This holds
+     * because a version never exceeds the current time in microseconds. Between jumps, the version grows by one per log
+     * entry, and a log gets fewer than one entry per microsecond. The clock thus always grows faster.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

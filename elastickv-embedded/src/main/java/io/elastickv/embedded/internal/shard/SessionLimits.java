@@ -9,13 +9,14 @@ import io.elastickv.embedded.internal.command.Command;
  *
  * @param maxSessions the maximum number of sessions; above it, the least recently used session is closed
  * @param idleMillis the idle time, measured in log time, after which a session is closed
- * @param maxResultsPerSession the maximum span of sequence numbers per session; above it, the oldest results are
- *     discarded
+ * @param maxResultsPerSession the number of consecutive sequence numbers for which a session keeps results. When a
+ *     newer command exceeds this window, the oldest results are discarded.
  * @param maxPayloadBytes the maximum total size of the keys' previous values that the results of all sessions contain.
  *     Above this size, the oldest results with values are discarded, but at least one is kept.
  * @param maxHeapBytes the maximum heap size of all sessions, or 0 for no limit. Above this size, the results of the
- *     least recently used sessions are discarded. Stored values in the results count toward {@code maxPayloadBytes}
- *     instead. The values count with their object overhead, unless {@code maxHeapBytes} is 0.
+ *     least recently used sessions are discarded. Keys' values inside the results do not count here, because
+ *     {@code maxPayloadBytes} limits them. If this limit is not 0, {@code maxPayloadBytes} also counts the object
+ *     overhead of those values.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {

@@ -244,9 +244,9 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // Both stores now share the same result objects, so neither store may modify them in place. A store first
-        // copies any object that was created before its latest snapshot, which it detects with the counter "period".
-        // Give the new store the same counter, so that it copies the shared objects too.
+        // The two stores now share their result objects, so each store must copy such an object before modifying it. A
+        // store copies every object that is from an earlier "period" than the store's own, and capture() has just begun
+        // a new period. Put the new store in the same period, so that it copies the shared objects too.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

@@ -19,9 +19,12 @@ import org.jspecify.annotations.Nullable;
  * of the old owner's sessions. A client may open a session at the old owner just after that copy, and then be
  * redirected here. This shard adds the session when its first command arrives (ADR 0014).
  *
- * <p>An unknown session may also be a closed session, whose results were discarded here or at a slot's previous owner.
- * Adding that session again could apply a retried command twice. This shard therefore adds an unknown session only if
- * the session was opened after the last use of every closed session.
+ * <p>A session can also be unknown because it was closed, here or at a slot's previous owner. Its results are then
+ * gone, so accepting the session again could apply a retried command twice.
+ *
+ * <p>To tell new sessions from closed sessions, the shard remembers the latest time at which any closed session was
+ * used. An unknown session that was opened after that time cannot be a closed session. The shard accepts only such
+ * unknown sessions.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -228,9 +231,14 @@ final class SessionTable {
      * of that session, and then closed the session and discarded the results. If the merged shard kept the session
      * open, a retry of such a command would be applied a second time.
      *
-     * <p>Suppose that shard A knows a session and shard B does not. If B has closed only sessions whose idle timeout
-     * has passed, the session stays open. If B has closed any session whose idle timeout has still not passed, B may
-     * have closed this session too. The merge then closes the session.
+     * <p>Suppose that shard A knows a session and shard B does not. The merge decides as follows:
+     *
+     * <ul>
+     *   <li>Normally every session that B has closed has been idle for longer than the idle timeout. B then cannot have
+     *       closed a session that is still in use, so the session stays open.
+     *   <li>If B has closed any session that was used more recently, B may have closed this session too. The merge then
+     *       closes the session.
+     * </ul>
      *
      * @param nowMillis the log time, which must not be earlier than the other shard's log time
      */

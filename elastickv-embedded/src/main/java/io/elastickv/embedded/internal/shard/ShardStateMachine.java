@@ -246,8 +246,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *
      * <ul>
      *   <li>This replica's data must not be deleted, because the data includes the log.
-     *   <li>A checkpoint that this shard took after the split must not be used for recovery yet. Recovery from that
-     *       checkpoint would not replay the split, so the child shard would not be recreated.
+     *   <li>After a crash, this shard must not recover from a checkpoint that was taken after the split. The log would
+     *       be replayed only from that checkpoint on, so the split would not run again and the child shard would be
+     *       lost.
      * </ul>
      */
     public Set<Integer> unsafeChildren() {
@@ -434,9 +435,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // Send the current log time, not the log time of the handover. The receiving shard needs a time that is at
-        // least as recent as the list of sessions. The list may be newer than the handover, because sessions may have
-        // been closed since.
+        // Send the shard's current log time instead of the time at which the slots were handed over. The shard may have
+        // closed sessions since the handover. The receiving shard needs a time that is not older than the list of
+        // sessions.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
@@ -511,8 +512,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         while (true) {
             AppliedState before = state;
             QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
-            // Repeat a query in one slot if the state was replaced meanwhile. The old and the new state can share a
-            // store. The query may then have read the new state's data while checking only the old state's locks.
+            // If the state was replaced during a query in one slot, repeat the query. Both states can use the same
+            // store, but each has its own locks. The query may have read new data from the store and missed a lock that
+            // only the new state has.
             if (before == state || !(query instanceof RangeQuery.InSlot)) {
                 return result;
             }

@@ -49,9 +49,9 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
-        // Let the store accept all higher slots for now, and reduce its slot range after loading. If a merge was
-        // copying slots to the shard, the checkpoint has entries above the shard's own slots. The last copied slot is
-        // recorded only in the sessions file, which has not been read yet.
+        // If a merge was copying slots to this shard, the checkpoint also has entries in slots above the shard's own.
+        // How far those slots reach is recorded in the sessions file, which has not been read yet. So let the store
+        // accept all higher slots for now, and reduce its slot range after loading.
         boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)

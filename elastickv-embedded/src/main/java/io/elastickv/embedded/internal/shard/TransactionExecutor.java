@@ -133,9 +133,9 @@ final class TransactionExecutor {
         if (commit && intent.legacy()) {
             run(new AtomicBatch(List.of(), intent.batch().steps()), system.entries.now());
         } else if (commit) {
-            // Run the steps with the time of the prepare instead of the current time. The locked keys have been neither
-            // changed nor evicted since, so the outcome is the same as it would have been at the prepare. This holds
-            // even if a key has expired in between.
+            // Run the steps as if it were still the time of the prepare. A key that has expired since then thus still
+            // counts as present. The locks have kept the keys from being changed or evicted, so the outcome is the same
+            // as it would have been at the prepare.
             applyWrites(intent.batch().steps(), intent.millis());
         }
         system.intents.remove(intent);

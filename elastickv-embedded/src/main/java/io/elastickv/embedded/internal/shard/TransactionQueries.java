@@ -126,8 +126,9 @@ final class TransactionQueries {
             if (evenExpired == null) {
                 keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
             } else if (value == null) {
-                // The key has expired. Expiring is not a write, so no version tells since when the key has been absent.
-                // Report version + 1, which promises nothing about the past.
+                // The key has expired. An expiry has no version, so it is unknown since which version the key has been
+                // absent. Report a version that lies in the future, so that the transaction cannot assume that the key
+                // was absent at any earlier time.
                 keys.add(new KeyState(null, 0, version + 1));
             } else {
                 bytes += value.value().length;
@@ -172,8 +173,10 @@ final class TransactionQueries {
     }
 
     /**
-     * Checks whether a key range is still as a transaction has read it. The transaction detects expired entries itself,
-     * by comparing the range's earliest expiry time with the time in the answer.
+     * Checks whether a key range has changed since a transaction read the range.
+     *
+     * <p>The check need not detect expired entries. The transaction knows the earliest expiry time in the range, and
+     * compares it with the time that the answer reports.
      */
     private @Nullable QueryResult checkRange(int slot, Precondition.OnRange range, long since) {
         if (!state.owned.contains(slot)) {

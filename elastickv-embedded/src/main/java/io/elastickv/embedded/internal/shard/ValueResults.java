@@ -35,8 +35,8 @@ final class ValueResults {
     }
 
     /**
-     * Appends a result under the number that {@link #add} assigned to the result earlier. The caller must restore the
-     * results in the order of their numbers, and then call {@link #restoreLast}.
+     * Adds a result again while the index is being rebuilt. The caller must restore the results in the order in which
+     * they were originally added, and then call {@link #restoreLast}.
      */
     void restore(Session session, long sequence, int size) {
         values.put(new Key(session.id, sequence), new Value(session, sequence, size));

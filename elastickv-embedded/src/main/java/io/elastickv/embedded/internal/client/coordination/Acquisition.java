@@ -105,9 +105,9 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // The shard may queue a request even if the caller does not want to wait. This happens only if the
-                // permits are about to become free, because a finishing transaction still occupies them. Wait briefly
-                // in that case.
+                // The caller does not want to wait, but the shard has queued the request. The shard does that only if
+                // the permits were already released, and a finishing transaction still occupies them. The permits will
+                // be free very soon, so wait briefly.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

@@ -188,8 +188,9 @@ abstract class Claim {
     }
 
     /**
-     * Returns the pause until the next renewal of a lease. The pause is shortened to end at a multiple of a fixed
-     * interval. Several renewals are then sent at the same time and can be replicated together.
+     * Returns the pause until the next renewal of a lease, which is at most a quarter of the lease. The renewal times
+     * are rounded down to fixed points in time. Renewals that are due at nearly the same time are thus sent together,
+     * and can be replicated together.
      */
     static long renewalPauseNanos(long leaseNanos, long nowNanos) {
         return leaseNanos / 4 - Math.floorMod(nowNanos, leaseNanos / 20);

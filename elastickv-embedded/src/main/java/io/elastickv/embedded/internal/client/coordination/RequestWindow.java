@@ -23,8 +23,9 @@ final class RequestWindow {
         /**
          * Sends the command. The request is in flight until the returned future completes.
          *
-         * @param progressNanos the time of this request's latest progress. Being submitted counts as progress, and so
-         *     does each answer to a request that was ahead in the queue.
+         * @param progressNanos the time from which the request may count its timeout. This is the time of the
+         *     submission. If the shard answered other requests while this request was queued, it is the time of the
+         *     latest answer instead.
          */
         CompletableFuture<?> send(long progressNanos);
     }

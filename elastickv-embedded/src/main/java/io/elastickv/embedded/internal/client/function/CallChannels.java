@@ -18,8 +18,9 @@ import java.util.Map;
  * Assigns a {@link CallId} to each function call that this node sends to another node. The ID places the call in a
  * <em>channel</em>, which is a group of calls whose results are stored in one entry.
  *
- * <p>Only calls with the same first key share a channel. Such calls wait for each other anyway, so writing the
- * channel's shared entry causes no additional conflicts.
+ * <p>Each call stores its result in an entry that several calls share. This sharing could make unrelated calls
+ * conflict. Calls therefore share an entry only if they have the same first key, in which case they wait for each other
+ * anyway.
  *
  * <p>The result of a function call normally stays stored until a later call reuses the entry that holds the result.
  * Large results in many slots could fill the replicas' memory in the meantime. This class therefore also selects the
@@ -47,8 +48,8 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id the ID with which to remove the results. The ID names the channel (the group of calls that share a
-     *     stored entry), and marks all earlier calls of that channel as ended.
+     * @param id the call ID to send with the request that removes the results. The ID tells which group of calls
+     *     (channel) is meant, and states that all earlier calls of that group have ended.
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}
@@ -114,7 +115,8 @@ final class CallChannels {
     }
 
     /**
-     * Must be called once for each call, when the caller has stopped waiting for it.
+     * Records that a function call has ended. Must be called once for each function call, when its caller has stopped
+     * waiting for the result.
      *
      * @param storedBytes the size of the call's result if the call has recorded its outcome, and otherwise 0
      * @return the results that the caller should remove from the cluster

@@ -11,9 +11,11 @@ import org.jspecify.annotations.Nullable;
  * Chooses the node that runs a function call. The choice matters because several calls can be committed together only
  * if they run on the same node.
  *
- * <p>A function call normally runs on the leader of the shard that owns the call's first key. Calls on the keys (a, b)
- * and (b, a) may thus run on different nodes and conflict. While a function has such contention, all of its calls that
- * use several slots go to the leader of one fixed slot instead.
+ * <p>A function call normally runs on the leader of the shard that owns the call's first key. Two calls with the keys
+ * (a, b) and (b, a) may thus run on different nodes and conflict with each other.
+ *
+ * <p>While the calls of a function are conflicting, this class sends them all to the same node: the leader of slot 0.
+ * Calls that use only one slot are not redirected.
  *
  * <p>The choice of node affects only speed, not correctness. Thread-safe.
  */

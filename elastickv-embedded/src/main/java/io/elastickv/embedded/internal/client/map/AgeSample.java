@@ -69,8 +69,8 @@ final class AgeSample {
      * Returns whether the entries added so far are representative of the whole map. The result is false if one sampled
      * slot holds too many of the entries, or if the number of entries is far from {@code expected}.
      *
-     * <p>Hash tags can put many keys into one slot. If that slot was not sampled, the sampled slots hold fewer entries
-     * than expected, so the result is false as well.
+     * <p>The comparison with {@code expected} also detects a crowded slot outside the sample. Hash tags can put many of
+     * the map's keys into one such slot. The sampled slots then hold fewer entries than expected.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -81,9 +81,11 @@ final class AgeSample {
     /**
      * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
      *
-     * <p>The predicate accepts entries by the time interval of their last write, starting with the oldest interval (see
-     * {@link WriteTimeline}). Suppose that only 30 % of the last interval's entries are needed. Within an interval,
-     * writes of different shards cannot be compared, so the predicate accepts the oldest 30 % from each shard.
+     * <p>Write times are known only roughly, as time intervals (see {@link WriteTimeline}). The predicate accepts whole
+     * intervals, oldest first, until only a part of the next interval is needed.
+     *
+     * <p>Within one time interval, the order of writes is known only for writes of the same shard. So if 30 % of an
+     * interval's entries are needed, the predicate accepts the oldest 30 % of each shard's entries in that interval.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

@@ -206,8 +206,9 @@ final class NearEntries<V> {
     }
 
     void invalidate(Bytes storeKey) {
-        // Use compute instead of computeIfPresent, because compute also removes an entry that has expired through
-        // idleness. A concurrent read could otherwise revive that entry.
+        // Do not use computeIfPresent, which would leave an entry in place that has expired because it was idle. A
+        // concurrent read could then make that outdated entry valid again. The method compute removes such an entry
+        // too.
         cache.asMap().compute(storeKey, (key, entry) -> {
             if (entry != null && entry.hasValue()) {
                 invalidations.increment();

@@ -28,9 +28,9 @@ final class SizeKeeper {
     private static final long LEAST_SLACK = 1_000;
 
     /**
-     * The assumed number of nodes that write to the map. This node claims only an equal share of the map's remaining
-     * room, and counts the entries early once its own writes may have filled that share. The rest of the room is left
-     * for other nodes, because this node notices their writes only when it counts.
+     * The assumed number of nodes that write to the map. A node notices the writes of other nodes only when it counts
+     * the map's entries, so it must leave room for those writes. For example, if the map had room for 800 entries at
+     * the last count, this node counts again after at most 100 of its own writes.
      */
     private static final int WRITING_NODES = 8;
 

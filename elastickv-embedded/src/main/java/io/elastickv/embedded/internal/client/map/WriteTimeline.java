@@ -82,9 +82,8 @@ final class WriteTimeline {
      * Appends a mark (a recording of the shards' versions). If there are too many marks, one is dropped, which joins
      * the time intervals before and after that mark into one interval.
      *
-     * <p>The mark to drop is chosen as follows. Dropping a mark would join two time intervals into one. For each mark,
-     * the method divides the length of that joined interval by the interval's age. The mark with the lowest quotient is
-     * dropped. Recent intervals thus stay short, and old intervals grow.
+     * <p>When two time intervals must be joined, the method picks the neighboring pair that is shortest in relation to
+     * its age. Recent intervals thus stay short, and old intervals grow.
      */
     private void add(Mark newest) {
         marks.add(newest);

@@ -97,11 +97,11 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Returns the latest time that the leader of a key's shard may have on its clock. Callers use the result to decide
+     * Returns an upper estimate of the current time at the leader of a key's shard. Callers use the estimate to decide
      * whether the key may have expired.
      *
-     * <p>If the leader is probably another node and has not reported its clock, nothing is known about that clock. The
-     * result then makes every expiry time count as possibly passed.
+     * <p>If the leader is probably another node and has not reported its time, the result is {@link Long#MAX_VALUE}.
+     * Callers then assume that any expiry time may have passed.
      */
     long latestLeaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
@@ -204,8 +204,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Ends the attempt as if it had found a conflict.
      *
-     * <p>Several transactions can run one after another in one attempt, and some of them may read only committed data.
-     * This method is called when such a transaction would see an uncommitted write of an earlier transaction.
+     * <p>Several transactions can run one after another in one attempt, and are then committed together. Some
+     * transactions are not allowed to see uncommitted data. This method is called when one of them tries to read data
+     * that an earlier transaction of the attempt has written.
      */
     void abortSharing() {
         conflicted = true;
@@ -226,9 +227,10 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Fetches keys into the draft's snapshot, and blocks until the keys have arrived. The calling thread itself
-     * processes the answers. If that thread is interrupted, late answers are therefore never processed, and cannot
-     * change the draft while another transaction is using the draft.
+     * Fetches keys into the draft's snapshot, and blocks until the keys have arrived.
+     *
+     * <p>The calling thread itself adds the answers to the draft. If the thread is interrupted, answers that arrive
+     * later are simply dropped. This matters because another transaction may be using the draft by then.
      */
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
         CallbackBatcher.beforeBlocking();
@@ -266,8 +268,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Takes a shared lock on a key interval.
      *
-     * <p>Many attempts could hold a shared lock at once, but only one of them could commit its writes. To make the
-     * attempts take turns, this method first locks a special key that stands for the whole partition.
+     * <p>A shared lock alone would let many attempts read the interval at once, although only one of them could commit
+     * its writes. This method therefore first locks a special key that stands for the whole partition. The attempts
+     * then run one after another.
      */
     private boolean lockRange(KeyInterval keys) {
         List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));

@@ -187,8 +187,9 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>Either the call arrived before the batch started, or the batch is certain to validate its reads in a
-     *       commit. For a call that arrived later, the fetched values may already have been outdated on arrival.
+     *   <li>The call cannot return outdated values. A call that arrived before the batch started is safe, because the
+     *       values were fetched after its arrival. A later call is safe only if the batch is certain to end with a
+     *       commit, which validates all reads.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {
@@ -264,8 +265,8 @@ final class CallBatch {
     }
 
     private void retryWithout(Fence lost) {
-        // Fail only the first call that required the lost lock, and run the others again. A later call may have
-        // required the lock only because of the first call's writes. Without those writes, the later call may not need
+        // Fail only the first call that required the lost lock, and run the other calls again. The other calls may have
+        // seen the first call's writes, which are now discarded. In the new run they may act differently and not need
         // the lock.
         calls.stream()
                 .filter(call -> call.fences().contains(lost))
@@ -297,8 +298,8 @@ final class CallBatch {
             contended.conflicted(keys, history.id(), nowNanos);
             next = history.after(attempt.draft, complete, contended.containsAny(keys, nowNanos));
         }
-        // The first attempt that takes locks needs no backoff pause, because the attempt waits for the locks in the
-        // leader's queue anyway.
+        // If the next attempt is the first one that takes locks, skip the backoff pause. That attempt will wait for its
+        // locks in the leader's queue anyway.
         boolean queuesAtLeader = next.needsLocks() && !attempt.isLocking();
         retryOrShare(next, queuesAtLeader ? 0 : store.scheduler().backoffNanos(history.conflicts()));
     }

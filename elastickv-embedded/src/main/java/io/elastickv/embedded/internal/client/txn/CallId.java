@@ -14,8 +14,8 @@ import java.time.Duration;
  *
  * @param caller a random number that identifies the calling node until it restarts
  * @param sequence a number that grows with each call of the caller
- * @param endedBelow all calls with a lower sequence number have ended, so the caller no longer needs their results.
- *     Applies only to the calls on the same channel.
+ * @param endedBelow a sequence number below which all calls on this channel have ended. The caller no longer needs the
+ *     results of those calls.
  * @param repeated whether an earlier copy of the call has been sent
  */
 public record CallId(long caller, int channel, long sequence, long endedBelow, boolean repeated) implements Writable {

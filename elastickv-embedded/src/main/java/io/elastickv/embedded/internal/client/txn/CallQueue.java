@@ -40,8 +40,8 @@ final class CallQueue {
     private int batchesWithoutGathering;
 
     /**
-     * The number of batches that will start without waiting for more calls, if the next such wait is futile. The number
-     * grows with each futile wait in a row, like an exponential backoff.
+     * The backoff for waits that bring too few new calls. After the next such wait, this many batches start without
+     * waiting. The number roughly doubles with each such wait in a row.
      */
     private int nextPause;
 
@@ -98,8 +98,8 @@ final class CallQueue {
     }
 
     /**
-     * Counts a new call. If the queue was waiting for more calls and now has enough, returns the {@link Gathering} that
-     * has ended. Otherwise returns null.
+     * Records that a call has arrived. Between two batches, the queue may be waiting for a certain number of new calls.
+     * If this call completes that number, returns the object that represents the wait. Otherwise returns null.
      */
     @Nullable
     Gathering callArrived() {

@@ -19,13 +19,18 @@ final class ContendedKeys {
     /** @param series identifies the series of attempts that had the conflict */
     private record Conflict(long series, long untilNanos, boolean contended) {}
 
-    /** The latest conflict for each hash code of a key, the oldest first. Hash codes keep the memory use small. */
+    /**
+     * The latest conflict of each key, with the oldest conflict first. To save memory, the map stores a key's hash code
+     * instead of the key.
+     */
     private final Map<Integer, Conflict> conflicts = new LinkedHashMap<>();
 
     /**
-     * Records that an attempt has failed with a conflict on the keys. {@code series} is the ID of the transaction or
-     * call queue that made the attempt. A key counts as contended only after conflicts with two different IDs, so the
-     * retries of a single transaction are not enough.
+     * Records that an attempt has failed with a conflict on the keys. {@code series} identifies the transaction or call
+     * queue that made the attempt.
+     *
+     * <p>A key counts as contended only after two different transactions or call queues have had conflicts on the key.
+     * Repeated conflicts of a single transaction are not enough.
      */
     synchronized void conflicted(Collection<Bytes> keys, long series, long nowNanos) {
         removeOld(nowNanos);

@@ -39,7 +39,8 @@ final class Draft {
      *
      * @param value the new value, or null if the key is deleted. This component is meaningless if
      *     {@link #keepsStoredValue} returns true.
-     * @param version the key's stored version if the uncommitted writes have changed only the key's expiry; otherwise 0
+     * @param version normally 0. If the uncommitted writes have changed nothing but the key's expiry, the key keeps its
+     *     stored version, and this component holds that version.
      * @param onlyExpiry whether this write leaves the value unchanged
      */
     record Write(@Nullable Bytes value, ExpiryChange expiry, long version, boolean onlyExpiry) {
@@ -120,9 +121,9 @@ final class Draft {
     }
 
     /**
-     * Returns whether the draft contains a write whose expiry time may have passed by the time of the commit. Whether
-     * the key has expired is decided only when the shard applies the commit. Until then, a further call could not be
-     * told whether the key exists, so further calls must wait for the next draft.
+     * Returns whether the draft writes a key that may already be expired when the commit is applied. Until the commit,
+     * it is unknown whether that key exists. A further call could not get a reliable answer for the key, so further
+     * calls must wait for the next draft.
      */
     boolean hasImminentExpiry() {
         return hasImminentExpiry;
@@ -159,8 +160,8 @@ final class Draft {
     /**
      * Returns the steps without redundant puts. A put is redundant if the next step for the same key is another put.
      *
-     * <p>A later put may ask to keep the expiry that an omitted put has set. That expiry is not lost, because it was
-     * already copied into the later put.
+     * <p>Omitting a put never loses an expiry. If a later put asks to keep the key's expiry, the expiry of the earlier
+     * put has already been copied into the later put.
      */
     private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
         if (steps.size() == latestWrites.size()) {

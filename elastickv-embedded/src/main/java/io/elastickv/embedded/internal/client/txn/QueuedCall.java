@@ -52,8 +52,8 @@ final class QueuedCall<T extends @Nullable Object> {
     private final List<Bytes> keysOfCaller;
 
     /**
-     * The kind of this call. The kind and the keys change if a transaction has conflicts and then joins the queue of
-     * the keys that it used.
+     * The kind of this call. A transaction that declared no keys starts by running alone. After conflicts, it may move
+     * to the queue for the keys that it used. This field and {@link #keys} then change.
      */
     volatile Kind kind;
 
@@ -107,8 +107,8 @@ final class QueuedCall<T extends @Nullable Object> {
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.
      *
-     * <p>A call that declared no keys must never see the uncommitted writes of other calls. Such a call can share a
-     * batch only with calls that do not write its keys.
+     * <p>If the caller declared no keys, the call must never see uncommitted writes. The call can therefore run in a
+     * batch only if the batch's earlier calls have not written any key that the call uses.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();
@@ -140,7 +140,10 @@ final class QueuedCall<T extends @Nullable Object> {
         lastRun = new Run<>(transaction, outcome);
     }
 
-    /** Answers with the outcome of the last run, whose reads were valid and whose writes are committed. */
+    /**
+     * Passes the result or exception of the latest run of the application's code to the caller. The reads of that run
+     * must have been validated, and its writes must have been committed.
+     */
     void confirm(Store store) {
         Run<T> run = Objects.requireNonNull(lastRun);
         confirmed = run.outcome;

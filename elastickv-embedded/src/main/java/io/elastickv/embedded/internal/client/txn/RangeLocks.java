@@ -10,9 +10,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The shared locks that a transaction attempt takes on key ranges before reading the ranges. The locks prevent frequent
- * writes to a range from starving the transaction. The commit still validates the ranges, so a lost lock costs at most
- * a retry. Not thread-safe.
+ * The shared locks that a transaction attempt takes on key ranges before reading the ranges. Without the locks,
+ * frequent writes to a range could make the transaction retry forever.
+ *
+ * <p>Correctness does not depend on the locks, because the commit still checks that the ranges are unchanged. Losing a
+ * lock causes at most a retry. Not thread-safe.
  */
 final class RangeLocks implements AutoCloseable {
 

@@ -55,9 +55,11 @@ final class RangeOverlay {
     }
 
     /**
-     * Returns the first {@code limit} entries of a key interval within one partition. The commit will check that the
-     * interval is unchanged up to the last returned entry. If the interval has fewer than {@code limit} entries, the
-     * commit checks the whole interval.
+     * Returns the first {@code limit} entries of a key interval within one partition.
+     *
+     * <p>The commit will check that the listed part of the interval has not changed. If {@code limit} entries are
+     * returned, that part ends with the last returned entry. If fewer entries are returned, that part is the whole
+     * interval.
      *
      * @return the entries; an entry has no value if it stems from an uncommitted write
      */

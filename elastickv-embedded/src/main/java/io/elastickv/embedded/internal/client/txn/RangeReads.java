@@ -49,9 +49,10 @@ final class RangeReads implements RecordedRead {
     private KeyIntervals fetched = new KeyIntervals();
 
     /**
-     * The keys of the latest page that the caller has asked for but not used yet. After a concurrent change, fetched
-     * data that is still unused is normally discarded. These keys are kept, because the read could otherwise fetch and
-     * discard them forever.
+     * The part of the latest fetched page that the caller is waiting for, or null once the caller has used it.
+     *
+     * <p>After a concurrent change, {@link #discardUnused} drops the data that was fetched but not used. The part that
+     * the caller is waiting for is kept. Otherwise a read could fetch and drop the same page forever.
      */
     private @Nullable KeyInterval awaited;
 
@@ -91,8 +92,8 @@ final class RangeReads implements RecordedRead {
     }
 
     /**
-     * Returns the stored entries of a fetched interval, in reading order. If the transaction has overwritten an entry,
-     * the caller removes the entry through the iterator, so that later reads need not skip the entry again.
+     * Returns the stored entries of a fetched interval, in reading order. The caller uses the iterator to remove the
+     * entries that the transaction has overwritten. Later reads then do not have to skip those entries again.
      */
     Iterator<Map.Entry<byte[], StoredValue>> visibleEntries(KeyInterval keys, boolean reverse) {
         return KeyIntervals.slice(visible, keys, reverse).entrySet().iterator();

@@ -44,8 +44,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Reading a further key takes only one request if the key's last change is older than the snapshot. The key's
  * current value is then also its value in the snapshot.
  *
- * <p>If a newly read key may have changed after the snapshot, the snapshot moves forward to the time of that read. The
- * earlier reads must then be valid at the new time too. A second set of queries asks the other shards to confirm this.
+ * <p>A newly read key may have changed after the time of the snapshot. The time of that read then becomes the new time
+ * of the snapshot. The shards are asked again, to confirm that the keys read earlier still had the same values at the
+ * new time.
  *
  * <p>Only one operation at a time may use an instance. After an operation has reported a conflict, the instance must
  * not be used any more.
@@ -141,7 +142,10 @@ final class ReadSet {
         return rangesBySlot.computeIfAbsent(KeySlot.of(interval.from()), slot -> new RangeReads(slot, interval));
     }
 
-    /** Returns the longest initial part of an interval that the snapshot covers completely. The result may be empty. */
+    /**
+     * Returns the part of an interval that can be read without fetching more data. The part runs from the start of the
+     * interval, in reading order, to the first gap in the fetched data. The result may be empty.
+     */
     KeyInterval containedHead(KeyInterval interval, boolean reverse) {
         return confirming
                 ? interval.before(interval.from())
@@ -186,11 +190,11 @@ final class ReadSet {
     }
 
     /**
-     * Makes the transaction's first read, and fetches only the metadata of the keys. Used before cluster version 3 is
-     * active, if the values are too large to fetch together.
+     * Performs the transaction's first read without fetching the values. Only the metadata of the keys is fetched. This
+     * method is needed only before cluster version 3, when the values are too large for one response.
      *
-     * <p>The metadata is read twice, and the result is false if the two reads differ. A key can change and change back
-     * between the two reads, so the commit must still validate the keys.
+     * <p>To detect concurrent writes, the method reads the metadata twice and yields false if the two reads differ.
+     * This check misses a key that changes and then changes back, so the commit must still validate the keys.
      */
     CompletableFuture<Boolean> readMetadata(Store store, List<Bytes> wanted) {
         long deadlineNanos = store.deadlineNanos();

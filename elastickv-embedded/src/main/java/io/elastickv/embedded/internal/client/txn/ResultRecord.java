@@ -86,9 +86,9 @@ final class ResultRecord {
             return known;
         }
         CallResult result = run(transaction, body);
-        // A call without writes can safely run again, so its result is normally not stored. A retry is the exception.
-        // The original call may merely be delayed, and could still run and write. The retry's stored result prevents
-        // that.
+        // A call without writes can safely run again, so its result is normally not stored. A retry stores its result
+        // even without writes. The original call may merely be delayed, and might write when it finally runs. If the
+        // original call finds the retry's result, it does not run.
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }

@@ -17,9 +17,12 @@ import java.util.concurrent.TimeUnit;
  * Tracks this node's two-phase commits that may have prepared writes in some shards. An idle node runs no timer.
  * Thread-safe.
  *
- * <p>This class periodically sends one heartbeat to each shard that needs one. A shard needs a heartbeat if a commit
- * has been running there for a while. A shard also needs one if a finished commit has left a commit record there, which
- * the heartbeat deletes.
+ * <p>This class periodically sends a heartbeat to a shard in two cases:
+ *
+ * <ul>
+ *   <li>A commit has been running in the shard for a while.
+ *   <li>A finished commit has left its commit record in the shard. The heartbeat tells the shard to delete the record.
+ * </ul>
  */
 final class RunningCommits {
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);

@@ -67,8 +67,8 @@ final class ShardReads {
     private long versionBeforeSnapshot = NO_VERSION;
 
     /**
-     * A version that the shard had at the time of the snapshot or later. {@link Long#MAX_VALUE} if no such version is
-     * known yet.
+     * An upper bound for the version that the shard had at the time of the snapshot. {@link Long#MAX_VALUE} if no bound
+     * is known yet.
      */
     private long versionAfterSnapshot = Long.MAX_VALUE;
 
@@ -120,8 +120,8 @@ final class ShardReads {
     }
 
     /**
-     * Returns whether the shard had already reached {@code changeVersion} at the time of the snapshot. If so, a key
-     * that has not changed after that version is consistent with the snapshot.
+     * Returns whether a change with the version {@code changeVersion} certainly happened no later than the snapshot. If
+     * that change is a key's latest change, the key's current value is also its value in the snapshot.
      */
     boolean precedesSnapshot(long changeVersion) {
         return changeVersion <= versionBeforeSnapshot;
@@ -139,10 +139,11 @@ final class ShardReads {
     }
 
     /**
-     * Moves the snapshot forward in time. The new time lies within the latest round of parallel queries to the shards.
+     * Records that the transaction's snapshot now has a later time. The transaction has just queried its shards in
+     * parallel, and the new time is a moment during those queries.
      *
-     * @param answeredBefore whether this shard's answer in the latest round is known to be no later than the snapshot's
-     *     new time
+     * @param answeredBefore true if it is certain that this shard produced its latest answer at or before the new time
+     *     of the snapshot
      * @param answeredAt whether the new time is the time of the shard's answer
      */
     void moveSnapshot(boolean answeredBefore, boolean answeredAt) {
@@ -153,9 +154,9 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming whether the snapshot has moved forward in time, so that the query must check all reads that may
-     *     have changed. If false, the query still includes these checks when they are cheap, in case its own answer
-     *     moves the snapshot.
+     * @param confirming true if the time of the snapshot has changed, so that the query must check all earlier reads
+     *     that may be outdated. If false, the query checks those reads only if there are few of them. The checks are a
+     *     precaution, because the answer may change the time of the snapshot.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;
@@ -163,8 +164,8 @@ final class ShardReads {
     }
 
     /**
-     * Returns the next query while cluster version 2 is active. If {@code keys} is empty, the query checks all earlier
-     * reads. Otherwise the query only reads the keys.
+     * Returns the next query for a cluster at version 2. In that version, a query either reads new keys or checks the
+     * earlier reads, but not both. Pass an empty list of keys to check all earlier reads.
      */
     Request requestWithoutJournal(List<byte[]> keys, int maxValueBytes) {
         return request(keys, maxValueBytes, null, true, keys.isEmpty());

@@ -20,8 +20,9 @@ import java.util.Map;
  *
  * <p>A key may have several steps, which run in order.
  *
- * <p>In every slot except the primary slot, puts and deletes must be unconditional, and increments are not allowed. The
- * reason is that a restore from a backup may have to apply these steps without knowing the versions of the keys.
+ * <p>Only the primary slot, which records the commit, may have increments and conditional puts or deletes. A restore
+ * from a backup may have to apply the steps of the other slots. The restore does not know the versions of the keys, so
+ * those steps must be plain puts and deletes.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();

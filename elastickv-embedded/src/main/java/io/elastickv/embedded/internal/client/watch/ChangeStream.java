@@ -250,9 +250,9 @@ final class ChangeStream<K, V> {
                 // "later". The subscriber misses nothing: those entries are read afterwards, so they already reflect
                 // the skipped changes.
                 //
-                // Do not skip changes in the next few slots. A node of the previous release lists the keys of several
-                // slots in advance, and may have listed these slots already. A key that was created since then is not
-                // on that list, so the subscriber needs the key's change.
+                // The next few slots are an exception. A node of the previous release lists the keys of several slots
+                // at once, so it may have listed those slots already. A key that was created afterwards is missing from
+                // the list. The subscriber learns of that key only through its change, which must not be skipped.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(

@@ -15,17 +15,17 @@ import java.util.Set;
  * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
  * happen meanwhile must be sent too, but a shard retains changes only for a limited time.
  *
- * <p>The subscriber does not wait until the end of the reset for the changes. As soon as the entries of one range of
- * slots have been sent, the subscriber starts to receive that range's changes. A shard thus has to retain a change only
- * for about as long as sending two ranges takes.
+ * <p>Sending all entries first and all changes afterwards could take so long that a shard has dropped the changes. The
+ * subscriber therefore starts to receive the changes of a slot range as soon as that range's entries have been sent. A
+ * shard then has to retain a change only for about the time that sending two ranges takes.
  */
 final class StateProgress {
     /**
      * The minimum number of slots in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>For each completed step, the watch keeps one request open that waits for changes in that step's slots. There
-     * are 16,384 slots, so the minimum step size limits the open requests to 64.
+     * <p>After the entries of a slot range have been sent, the watch keeps one long poll open for the changes in that
+     * range. With 16,384 slots and at least 256 slots per range, there are at most 64 such polls.
      */
     private static final int STEP_SLOTS = 256;
 
@@ -33,8 +33,9 @@ final class StateProgress {
      * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>After a step, the subscriber needs the changes that happened during the step. A step should therefore be
-     * smaller than the history of recent changes that a shard retains.
+     * <p>While the entries of one step are being sent, the shard must retain the changes that happen meanwhile. The
+     * subscriber needs those changes next. A step should therefore have fewer bytes than the shard's history of changes
+     * can hold.
      */
     private static final long STEP_BYTES = 256 << 10;
 
