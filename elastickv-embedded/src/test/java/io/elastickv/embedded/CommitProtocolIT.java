@@ -59,8 +59,8 @@ final class CommitProtocolIT extends ServicesFixture {
 
         long before = client.callMetrics().operations();
         transact(client, keys, new AtomicInteger()).join();
-        // The limit is ten times the expected number of operations, because on a slow machine the transaction also
-        // sends heartbeats.
+        // The expected count is two commands per shard. Allow ten times as many, because a slow transaction also sends
+        // heartbeats.
         assertThat(client.callMetrics().operations() - before).isLessThan(2 * shards * 10);
         assertThat(client.store().snapshot(keys)).hasSize(1_000);
     }
@@ -215,8 +215,8 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     /**
-     * Prepares a write for a transaction that has no coordinator. This transaction is younger than all others, which
-     * makes other transactions wait for it.
+     * Prepares a write in a transaction that has no coordinator to finish it. The transaction gets the youngest age of
+     * all. A conflicting transaction is therefore older, and waits for the prepared write.
      */
     private TransactionId prepare(Bytes primary, Bytes key) {
         return prepare(primary, List.of(put(key)));

@@ -169,8 +169,8 @@ final class DiskFullIT {
     private Path fill(int member, long left) throws IOException {
         Path root = directory.resolve(LocalCluster.nameOf(member));
         Path filler = directory.resolve(LocalCluster.nameOf(member)).resolve("filler");
-        // Fill the disk in small steps, because the node may be writing at the same time. The node's write must be the
-        // one that runs out of space, not this write.
+        // The node may be using up space at the same time. Write in small steps and check the free space after each
+        // step, so that this method does not fail on a full disk.
         try (OutputStream out = Files.newOutputStream(filler, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             long free;
             while ((free = Files.getFileStore(root).getUsableSpace()) > left) {

@@ -130,8 +130,9 @@ class DiskSpaceIT {
             store.clear();
             keys.forEach(key -> store.put(key, SMALL));
             awaitSmall(cluster, 0);
-            // Wait until the checkpoints share no files, which shows that the node has reclaimed space. The small
-            // directory alone does not show that, because routine checkpoints also save space by sharing files.
+            // A small directory does not prove that the node has reclaimed space, because routine checkpoints share
+            // files and can be small too. Reclaiming writes checkpoints that share no files, so wait for such
+            // checkpoints.
             File directory = cluster.directoryOf(0).resolve("checkpoints/0").toFile();
             Awaitility.await()
                     .atMost(PATIENCE)

@@ -239,8 +239,8 @@ final class ExecutorIT extends ServicesFixture {
         // The leader commits with the third node, but its answer never reaches the caller.
         cluster.cutOneWay(leader, caller);
         proceed.countDown();
-        // If the commit is slow, the caller repeats the call without waiting for the result. The run that takes effect
-        // may then be a later run instead of the first.
+        // The function may run more than once, because the caller retries if the commit is slow. Any of the runs may be
+        // the one that commits, so read the committed value from the store.
         Bytes committed = await().atMost(PATIENCE)
                 .until(() -> cluster.store(witness).get(key), Optional::isPresent)
                 .orElseThrow()

@@ -126,8 +126,9 @@ final class MapsIT extends ServicesFixture {
         numbers(node, "stuck").putAll(entries(2_000));
         try (Grant asIfAnotherNodeEvicted =
                 client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
-            // Once the node has counted the map's entries, each write waits for the eviction. The write stops waiting
-            // after half of its timeout, because using up the whole timeout would cause an exception.
+            // Eviction is blocked here. Once the node knows that the map is too large, each write waits for the
+            // eviction. The write gives up waiting after 3 s, which is half of its timeout, so that it can still
+            // succeed.
             await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 2_900);
             assertThat(millisOf(() -> node.store()
                             .withTimeout(Duration.ofSeconds(6))
@@ -162,9 +163,9 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // The test expects k9 to be evicted before k10. However, if k9 was written while the map was being
-                // counted, k9 gets the same age as the next write. Force one more eviction between k9 and k10, so that
-                // their ages differ.
+                // The test needs k9 to count as older than k10. Both keys can get the same age if k9 is written while
+                // the node counts the map's entries. An extra eviction between the two writes ensures that the ages
+                // differ.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

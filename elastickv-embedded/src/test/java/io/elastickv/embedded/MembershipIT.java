@@ -265,9 +265,9 @@ final class MembershipIT {
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
             cluster.awaitLeaderAmong(0, Set.of(0, 1));
-            // Retry, because the error states this reason only if a leader has answered within the one-second timeout.
-            // Retrying hides no bug: if a call wrongly removed the replica, all later calls would fail with a different
-            // exception.
+            // The expected message appears only if a leader answers within the one-second timeout, so retry. The
+            // retries cannot hide a wrong removal of the replica: after a removal, every call would fail with a
+            // different exception.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))

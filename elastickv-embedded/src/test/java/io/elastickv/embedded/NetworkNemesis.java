@@ -45,8 +45,8 @@ final class NetworkNemesis {
      * Injects faults for about {@code nanos}, waits until all members serve requests, and then creates and heals one
      * last partition.
      *
-     * <p>The last partition ensures that the caller measures the recovery from a partition. Without that partition, the
-     * caller might measure how long a restarted process takes to start on a busy machine.
+     * <p>The run ends with a partition because the caller measures the recovery from the last fault. If the last fault
+     * were a kill, the measurement would include the start of a process, which is slow on a busy machine.
      *
      * @return a description of the injected faults
      */

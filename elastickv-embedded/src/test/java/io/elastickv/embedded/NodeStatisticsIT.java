@@ -144,8 +144,8 @@ class NodeStatisticsIT {
         });
         try {
             assertThat(statistics.watchSubscribers()).isOne();
-            // The value makes the watch's response very large. After a large response, the subscriber counts as up to
-            // date only once the shard reports that there are no further changes.
+            // A large value produces a large watch response, which is a special case for the lag. The lag returns to
+            // zero only after the shard has reported that no further changes are waiting.
             store.put(key, Bytes.copyOf(new byte[200_000]));
             eventually().until(() -> received.isDone() && statistics.watchLag().compareTo(NOTICEABLE) > 0);
             unblocked.complete(true);

@@ -92,8 +92,8 @@ final class OperationCrashIT {
     }
 
     /**
-     * The test crashes a second node while the cluster handles a lost node. The crashed node must restart soon, or the
-     * cluster would declare that node lost too.
+     * One node is lost for good, and the test crashes a second node while the cluster replaces the lost node. The
+     * second node must restart within the grace period, so that the cluster does not declare it lost as well.
      */
     @Test
     @Tag("soak")

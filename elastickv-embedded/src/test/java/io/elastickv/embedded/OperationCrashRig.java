@@ -368,8 +368,8 @@ final class OperationCrashRig implements AutoCloseable {
             } catch (InvalidRequestException e) {
                 return false;
             } catch (ElastickvException e) {
-                // An operation that has already started continues despite this failure. In any case, the test checks
-                // the result at the end.
+                // Ignore the failure. If the operation has started, it continues anyway, and the test checks its result
+                // later.
             }
             return true;
         });

@@ -360,12 +360,12 @@ final class OperationScenario {
     }
 
     /**
-     * Merges two adjacent shards while a majority of the replicas of the right-hand shard is down. Two nodes with such
-     * a replica go down, including the node that runs the merge. Both nodes stay down for longer than an operation may
-     * go without progress.
+     * Merges two adjacent shards while the shard with the higher slots has no quorum. Two of that shard's replicas go
+     * down, one of them on the node that runs the merge. The outage lasts until the merge is reported as making no
+     * progress.
      *
-     * <p>The catalog (the Raft group that stores the cluster's layout) has a replica on every node, so the catalog
-     * stays available on the other three nodes.
+     * <p>The outage of two nodes does not stop the catalog, the Raft group that stores the cluster's layout. The
+     * catalog has a replica on all five nodes, and so keeps its quorum.
      */
     static OperationScenario mergeWhileAMajorityIsAway() {
         OperationScenario[] scenario = new OperationScenario[1];

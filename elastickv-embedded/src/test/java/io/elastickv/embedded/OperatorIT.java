@@ -184,9 +184,9 @@ final class OperatorIT {
     }
 
     /**
-     * Performs an operator action. If the action is rejected because the cluster has meanwhile changed by itself, this
-     * method retries. Being busy is not an accepted reason for a rejection: a busy cluster must delay the action
-     * instead.
+     * Performs an operator action, and retries if the action is rejected. Rejections are expected, because the cluster
+     * also changes by itself. However, the test fails if a rejection says "busy": a busy cluster must delay the action
+     * instead of rejecting it.
      */
     private String perform() {
         List<String> refusals = new ArrayList<>();

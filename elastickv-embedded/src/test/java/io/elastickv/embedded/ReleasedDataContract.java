@@ -227,9 +227,11 @@ public abstract class ReleasedDataContract {
     }
 
     /**
-     * Waits until the library's current cluster version is active. The compiler does not inline
-     * {@code ClusterVersion.CURRENT}. When this code generates data with a released library, it therefore reads that
-     * library's value.
+     * Waits until the newest cluster version that the loaded library supports is active.
+     *
+     * <p>This method also works when the test data is generated with an older, released library.
+     * {@code ClusterVersion.CURRENT} is not a compile-time constant, so its value comes from the library that is
+     * loaded.
      */
     private static void awaitCurrentVersion(ElastickvNode node) {
         await().atMost(PATIENCE)

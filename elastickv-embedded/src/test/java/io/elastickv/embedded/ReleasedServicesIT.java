@@ -177,8 +177,8 @@ final class ReleasedServicesIT extends ReleasedDataContract {
     /** No transaction is partly applied, no acknowledged transaction is lost, and no key stays locked. */
     private static void checkTransactions(ElastickvNode node, Properties notes, Source source) {
         for (int worker = 0; worker < WORKERS; worker++) {
-            // The counts in the notes were saved after the backup, so the backup may have lower counts. The backup is
-            // only known to contain at least one commit of every worker.
+            // The notes record how many commits each worker had acknowledged. The backup is older than the notes and
+            // may have fewer commits. From the backup, expect only one commit per worker.
             long acknowledged = source == Source.BACKUP ? 1 : Long.parseLong(notes.getProperty("committed." + worker));
             Map<String, Long> found = counters(node).getAll(keysOf(worker));
             long count = Objects.requireNonNull(found.get(worker + "a"));

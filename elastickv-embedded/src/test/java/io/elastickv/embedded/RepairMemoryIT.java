@@ -82,8 +82,8 @@ class RepairMemoryIT {
             assertThatThrownBy(() -> admin.addReplica(0, "p3", PATIENCE))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("not enough free memory: node p3 needs");
-            // Retry, because the nodes' memory reports may not include the last writes yet. Until the reports do, the
-            // move is not rejected up front; it starts and is then undone.
+            // The up-front rejection depends on the nodes' memory reports, which may not include the last writes yet.
+            // With outdated reports, the move starts and is then undone. Retry until the move is rejected up front.
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> admin.moveReplica(0, "p1", "p3", PATIENCE))
                             .isInstanceOf(InvalidRequestException.class)

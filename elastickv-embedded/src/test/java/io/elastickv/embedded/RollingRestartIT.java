@@ -135,8 +135,8 @@ class RollingRestartIT {
             for (int i : List.of(1, 2)) {
                 String node = LocalCluster.nameOf(i);
                 Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
-                // On a busy machine, a leader may not hear from this node during one probe. The leader then answers
-                // that too few replicas are complete. The test accepts no other reason for the node not being ready.
+                // The node should be ready, with one tolerated exception. On a busy machine, a leader may not hear from
+                // the node during the probe, and then reports too few complete replicas.
                 assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
                 if (!first.isReady()) {
                     awaitReadiness(

@@ -96,7 +96,7 @@ final class ServicesLoad implements AutoCloseable {
 
     /** Returns the highest cluster version of the library in this process. */
     static int libraryVersion() {
-        // The field is not a compile-time constant, so its value comes from the library that is actually loaded.
+        // The compiler does not inline CURRENT, so a process that runs an older library gets that library's value.
         return ClusterVersion.CURRENT;
     }
 

@@ -51,8 +51,8 @@ final class WaitQueuesIT extends ServicesFixture {
                     SlotBatch.of(Batch.builder().put(key, b("100")).build()).command());
             assertThat(NodeInspection.send(node, new TransactionCommand.PrepareSlots(id, List.of(part))))
                     .isEqualTo(new CommandResult.BatchDone(true, List.of()));
-            // A periodic check aborts transactions that have made no progress. Prepare often, so that a prepare arrives
-            // before the next check even after the log has stalled.
+            // The cluster periodically aborts transactions that make no progress. Simulate progress every 50 ms, so
+            // that this transaction survives the next check even if the log has just stalled.
             var unused = progress.scheduleWithFixedDelay(this::prepareNextSlot, 0, 50, TimeUnit.MILLISECONDS);
         }
 
@@ -107,9 +107,9 @@ final class WaitQueuesIT extends ServicesFixture {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
-            // The leader sends its final answer 250 ms before a write's deadline. If the machine stalls at that moment,
-            // the write ends with an unknown outcome. Each node therefore sends two writes with very different
-            // deadlines, so that one stall does not affect both.
+            // At least one write per node must fail as "locked by a transaction". The leader sends that answer only 250
+            // ms before the deadline, so a stall of the machine can turn it into an unknown outcome. Use two very
+            // different deadlines, so that one stall cannot affect both writes.
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
                     .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
                             .map(timeout ->

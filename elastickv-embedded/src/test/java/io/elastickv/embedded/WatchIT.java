@@ -143,8 +143,8 @@ final class WatchIT extends ServicesFixture {
                 assertThat(live.next().value()).isEqualTo(i);
             }
             merged.join();
-            // Let enough time pass that the subscriber's next poll renews the watch. Renewing the watch also combines
-            // the change histories of the two merged shards.
+            // After the merge, the watch still has a separate change history from each of the two shards. The histories
+            // are combined when a poll renews the watch. Advance the time so that the next poll does so.
             letTimePass(Duration.ofSeconds(31));
             letTimePass(Duration.ofSeconds(31));
             while (!written.isEmpty()) {

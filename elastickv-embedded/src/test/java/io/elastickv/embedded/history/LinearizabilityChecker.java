@@ -186,8 +186,8 @@ public final class LinearizabilityChecker {
         boolean anyWriteMatters = false;
         Set<String> seen = new HashSet<>();
         for (Operation operation : kept) {
-            // These results say only that the register did not hold a certain value. Any write could have caused such a
-            // result.
+            // A failed compare-and-set, or a delete's result, does not tell which write it observed. If such a result
+            // remains, any write could be its cause, so all writes must be kept.
             anyWriteMatters |= isRefusal(operation) || (operation.kind() == Kind.DELETE && operation.answer() != null);
             if (operation.kind() == Kind.READ) {
                 seen.add(String.valueOf(operation.value()));

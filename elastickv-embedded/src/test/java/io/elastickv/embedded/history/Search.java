@@ -29,16 +29,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Configurations are memoized, and are pruned using two facts about registers:
  *
  * <ul>
- *   <li>An operation that changes nothing, and whose result matches the current value, can take effect immediately.
- *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search therefore applies
- *       such an operation only when an in-flight operation depends on it. Leaving it unapplied keeps more options open.
- *       So a configuration is dropped if it differs from a known configuration only by having applied additional
- *       unknown operations.
+ *   <li>If an operation changes nothing and its result matches the current value, the search applies the operation at
+ *       once. An example is a read that returned the current value.
+ *   <li>An operation with an unknown outcome may take effect at any later time, or never. Postponing such an operation
+ *       thus loses nothing, so the search applies it only when an in-flight operation depends on it. If two
+ *       configurations are equal except that one has used up additional unknown operations, the search drops that
+ *       configuration.
  * </ul>
  */
 final class Search {
 
-    /** A possible state of the register. Each bit in the two bit sets stands for one in-flight operation. */
+    /**
+     * A possible state of the register: its value, and the in-flight operations that have already taken effect. The
+     * operations are stored as bits, in {@code unknown} if their outcome is unknown and otherwise in {@code returning}.
+     */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
     /** The key under which configurations are memoized. */
@@ -155,8 +159,8 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // Visit first the configurations that have applied the fewest operations with an unknown outcome. These
-        // configurations keep the most options open, so the memo can then drop many of the others as redundant.
+        // Start with the configurations that have applied the fewest operations with an unknown outcome. Many of the
+        // configurations that have applied more can then be skipped, because they offer no new options.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();

@@ -49,7 +49,10 @@ public final class CounterWorkload extends Workload {
         });
     }
 
-    /** Registers the function. The members need the function too, so that calls run at the leader. */
+    /**
+     * Registers the counter function on the node. Call this method on the cluster members too, so that a leader can run
+     * the function.
+     */
     public static void register(ElastickvNode node) {
         node.functions().register(FUNCTION, CounterWorkload::add);
     }

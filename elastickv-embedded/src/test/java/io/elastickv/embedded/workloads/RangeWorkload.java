@@ -58,8 +58,9 @@ public final class RangeWorkload extends Workload {
     @Override
     long check(ElastickvNode node) {
         List<String> booked = node.store().withTimeout(Duration.ofSeconds(30)).transact(tx -> booked(tx, seats(node)));
-        // Once all seats have been booked, at most one seat can be free. Two free seats mean that two transactions both
-        // saw all seats booked, and each cancelled a booking.
+        // A transaction cancels a booking only if all seats are booked. After the seats have filled up once, at most
+        // one seat can therefore be free. Two free seats would mean that two transactions missed each other's
+        // cancellation.
         expect(committed.get() < SEATS || booked.size() >= SEATS - 1, "too many bookings were cancelled: " + booked);
         return committed.get();
     }

@@ -19,8 +19,12 @@ import java.util.stream.LongStream;
  * Checks that each call of a transaction function takes effect exactly once. The function takes the next number from a
  * counter, stores the number under a key of that call (the receipt), and returns the number.
  *
- * <p>If a call took effect twice, its second number would overwrite its receipt, so the first number would be in no
- * receipt. If a retried call returned a wrong number, that number would differ from the call's receipt.
+ * <p>The stored numbers (receipts) expose two kinds of errors:
+ *
+ * <ul>
+ *   <li>A call took effect twice. Its second number has overwritten its first number, so the first number is missing.
+ *   <li>A retried call returned a wrong result. The returned number differs from the stored number.
+ * </ul>
  */
 public final class TransactionFunctionWorkload extends Workload {
     private static final String FUNCTION = "draw";

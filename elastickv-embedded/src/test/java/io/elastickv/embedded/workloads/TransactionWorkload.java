@@ -77,8 +77,8 @@ public final class TransactionWorkload extends Workload {
     }
 
     private void transact(KeyValueStore store, List<String> keys, int writes) {
-        // Use the start time of the whole call. A retried attempt fetches its keys before the transaction body starts,
-        // so the body's start time could be later than the reads.
+        // Take the start time here, not in the transaction body. A retry fetches its keys before the body runs, and the
+        // recorded start must not be later than those reads.
         long beganNanos = System.nanoTime();
         AtomicReference<Txn> last = new AtomicReference<>();
         noteWrites(
@@ -91,9 +91,10 @@ public final class TransactionWorkload extends Workload {
     }
 
     /**
-     * Runs a transaction that declares some or all of its keys, and records only the last attempt. Such transactions
-     * can be committed together in one batch. An earlier attempt may have read writes of other transactions in a batch
-     * that later failed.
+     * Runs a transaction that declares some or all of its keys in advance.
+     *
+     * <p>Only the last attempt is recorded, because earlier attempts may have read uncommitted data. Transactions with
+     * declared keys can be committed in one batch, where they see each other's writes, and that batch can fail.
      */
     private void transactDeclared(KeyValueStore store, List<String> keys, SplittableRandom random) {
         List<Bytes> declared = keys.stream()

@@ -146,8 +146,8 @@ final class MergeIT {
             crashAll(cluster);
             assertOwnersCount(cluster, counts);
             for (EmbeddedNode node : nodes(cluster)) {
-                // Wait for checkpoints that are written after the slots have moved. These checkpoints contain the moved
-                // entries, including entries whose versions are higher than the shard's log index.
+                // Make the next restart load the moved entries from checkpoints. The moved entries keep their versions,
+                // which can be higher than the log index of the shard that now holds them.
                 awaitCheckpoint(node, 0);
                 awaitCheckpoint(node, 1);
             }

@@ -66,8 +66,8 @@ class QuiescenceIT {
         if (System.nanoTime() - startNanos < ELECTION.toNanos() / 2) {
             assertContactWithin(idle, replicas);
         } else {
-            // The leader waits only half an election timeout for a stalled follower, and then reports the follower as
-            // silent.
+            // The call was slow, so a follower may have stalled. The leader reports a follower as silent after waiting
+            // half an election timeout for its answer. Ask again until all followers answer in time.
             await().atMost(PATIENCE).untilAsserted(() -> assertContactWithin(idle, view.replicas(0, PATIENCE)));
         }
     }

@@ -156,9 +156,9 @@ class ExactlyOnceTest {
                 keys.put(envelope.sequence(), new String(((Command.Increment) envelope.command()).key(), UTF_8));
                 notRefused.merge(numberOf(envelope), 1, Integer::sum);
                 keys.forEach((sequence, key) -> {
-                    // The client may acknowledge a sequence number only after the write with that number has ended.
-                    // Skip numbers whose attempts were all refused, because the write may have continued under a new
-                    // number.
+                    // Once the client acknowledges a sequence number, the write with that number must have completed.
+                    // The exception is a number whose attempts were all refused: the client may still be retrying that
+                    // write under a new number.
                     if (sequence < envelope.ackedBelow()
                             && notRefused.get(new Numbered(envelope.sessionId(), sequence)) > 0) {
                         assertThat(writes.get(key).times())

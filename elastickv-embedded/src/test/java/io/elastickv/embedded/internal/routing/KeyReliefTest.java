@@ -58,8 +58,8 @@ final class KeyReliefTest {
     @Test
     void aKeyGetsItsPartOfWhatTheLeaderCouldDo() {
         relief.relieve(List.of(HOT), now);
-        // A write costs a fixed 10 us, plus twice the apply time of 5 us. At 20 us per write, the leader could do
-        // 50,000 writes per second. The hot key gets half of that rate.
+        // A write costs 10 us + 2 * 5 us of apply time = 20 us. The leader could therefore do 50,000 writes per second,
+        // and the hot key is allowed half of them.
         assertThat(relief.tokensPerSecond()).isCloseTo(25_000, within(1.0));
         admitted("hot", 100_000);
         assertThat(admitted("hot", 100_000)).isCloseTo(25_000, within(2));
@@ -151,9 +151,9 @@ final class KeyReliefTest {
     }
 
     /**
-     * Throttling a hot key must not cause a feedback loop. On a busy machine, the measured time of the writes includes
-     * interruptions by other work. If fewer writes are admitted, each write gets a larger part of that time and seems
-     * more expensive. The throttle could then admit still fewer writes.
+     * On a busy machine, the rate limit of a hot key must not spiral downwards. The limit depends on the measured time
+     * per write, which includes interruptions by other work. With fewer writes, the same interruptions make each write
+     * look slower. That could lower the limit again, and so on.
      */
     @Test
     void aBusyMachineDoesNotStarveAKey() {

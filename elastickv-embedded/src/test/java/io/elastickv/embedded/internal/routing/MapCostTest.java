@@ -161,14 +161,14 @@ final class MapCostTest {
 
     @Test
     void evictionFindsTheOldestEntriesInAPartitionOutsideTheSampledSlots() {
-        // The slot of the hash tag {c} is near the end of its shard. The entries with that tag are written interleaved
-        // with the oldest of the other entries.
+        // All {c} keys share one slot near the end of a shard, outside the slots that the eviction samples. Three
+        // quarters of the 20,000 oldest entries go into that slot.
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // Eviction removes all entries that are older than a cutoff, which is estimated from a sample. The {c} entries
-        // of one write batch have the same age, so they are all evicted or all kept. This size limit puts the cutoff in
-        // the middle of the second batch. Even with a sampling error, the third batch then survives.
+        // Eviction estimates a cutoff age from a sample, and removes all older entries. The {c} entries of a batch
+        // share one age, so a batch is evicted as a whole. The size limit aims the cutoff at the middle of the second
+        // batch, so that a sampling error does not reach the third batch.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)

@@ -12,8 +12,7 @@ class MemoryLimitsTest {
     void allThatIsHeldFitsIntoTheHeap() {
         for (long heap = 96 * MIB; heap <= 64L << 30; heap += heap / 3) {
             MemoryLimits limits = MemoryLimits.of(heap);
-            // The sum counts the send buffers of two peers. It also counts the log entries and messages that a leader
-            // holds.
+            // Add up the limits for a node that leads a shard and sends to two followers.
             long held = limits.pendingBytes()
                     + limits.forwardedBytes()
                     + 2 * limits.sendingBytes()

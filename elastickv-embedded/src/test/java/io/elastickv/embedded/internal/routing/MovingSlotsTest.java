@@ -187,8 +187,8 @@ class MovingSlotsTest {
         }
 
         /**
-         * Checks each increment that a client sends. While the client still sends an increment under a sequence number,
-         * the client must not have acknowledged that number to any shard.
+         * Checks an increment that a client sends. The client must not send the increment under a sequence number that
+         * it has already acknowledged to any shard.
          */
         private void watch(String node, Request request) {
             if (request.slot() == RouterProtocol.NO_SLOT) {
@@ -237,8 +237,8 @@ class MovingSlotsTest {
                     failures.add(key + ": " + told.failure());
                     assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
                     if (!world.hasLeapt) {
-                        // The write must not fail because of its session. Even if the slot has moved to a shard that
-                        // has never seen the session, that shard can tell that the session has not expired.
+                        // No session has expired in this run, so the failure must have another cause. This holds even
+                        // if the slot has moved to a shard that has never seen the client's session.
                         assertThat(told.failure()).as("seed %d: %s", seed, key).hasMessageNotContaining("session");
                     }
                     assertThat(count).as("seed %d: %s is unknown", seed, key).isBetween(0L, 1L);

@@ -164,9 +164,12 @@ class RoutesTest {
     }
 
     /**
-     * Shard 0 is split in epoch 2 and merged again in epoch 3. Node A has seen only the split. Node B has seen neither
-     * event, and knows only that shard 0 owns all slots in epoch 3. When B passes on this information, A must accept
-     * it.
+     * A claim with a later epoch (version of the slot ownership) is news, even if the claim names the same owner as
+     * before.
+     *
+     * <p>Shard 0 is split in epoch 2 and merged again in epoch 3. One node missed both events, and learns only that
+     * shard 0 owns all slots in epoch 3. The node must pass on epoch 3, so that a second node that saw only the split
+     * accepts the correction.
      */
     @Test
     void aLaterEpochOfTheSameOwnerIsPassedOn() {
@@ -196,9 +199,9 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // The node has learned that shard 0 owns the lower half of the slots in epoch 2. Its information about the
-        // upper half is still from epoch 1, and must be passed on with epoch 1. With epoch 2, the receiver would keep
-        // this outdated owner and ignore the real owner of epoch 2.
+        // Shard 0 has reached epoch 2, but only its ownership of the lower slots is confirmed. The node must therefore
+        // still report epoch 1 for slot 9000. If the node reported "shard 0 in epoch 2", the receiver would ignore the
+        // real owner in epoch 2, which is shard 5.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));
@@ -206,8 +209,8 @@ class RoutesTest {
     }
 
     /**
-     * A route starts without known replicas. This happens after a restart, when the stored cluster layout names a newly
-     * split shard whose members are not known yet.
+     * A route with no replicas must accept the first replica list that it learns. Such routes occur after a restart:
+     * the node knows of a newly split shard, but not yet of the shard's members.
      */
     @Test
     void theFirstConfigurationOfAGroupReplacesAGuess() {

@@ -267,8 +267,7 @@ class CheckpointTest {
                         shard.apply(new Command.Delete(b("{same}" + i), Precondition.ALWAYS, false));
                     }
                 }
-                // Off-heap storage keeps the old values off the heap, and heldBytes() then counts only an eighth of
-                // their size.
+                // With off-heap storage, heldBytes() counts only an eighth of the size of the old values.
                 int share = engine == StorageEngine.HEAP ? 1 : 8;
                 assertThat(capture.heldBytes()).isBetween((16L << 20) / share, (20L << 20) / share);
                 while (write.step()) {

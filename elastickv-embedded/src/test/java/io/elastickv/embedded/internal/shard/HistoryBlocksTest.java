@@ -151,8 +151,9 @@ final class HistoryBlocksTest {
                     }
                 }
                 replica.put(high, high, ExpiryChange.NEVER);
-                // The first history block now differs between the replicas. However, the storage bucket that holds the
-                // block looks the same on both: it has the same last change and the same number of keys.
+                // At this point, the replicas hold different first history blocks. A checkpoint could overlook the
+                // difference, because the bucket with the block has the same last change and the same key count on both
+                // replicas.
                 replica.apply(new BlockWatchCommand(0, ALL));
             }
             CheckpointManifest snapshot =
@@ -204,7 +205,10 @@ final class HistoryBlocksTest {
                                 + firstChange + "02" + secondChange);
     }
 
-    /** Returns the name (without the watch ID) and the value of each entry that belongs to a watch. */
+    /**
+     * Registers a watch, performs two puts, and returns the system entries that the shard has stored for the watch.
+     * Each entry is formatted as {@code name=value} in hexadecimal. The name omits the watch ID.
+     */
     private static List<String> storedAfterTwoPuts(Command registration) {
         try (Shards shards = new Shards()) {
             Shard shard = shards.all.get(0);

@@ -139,7 +139,10 @@ final class LoadMeterTest {
                 .isCloseTo((threads + 1) * (double) each + 100 * Math.exp(-1 / 3.0), within(0.5));
     }
 
-    /** Makes this thread the meter's apply thread, which takes effect with the first timed command. */
+    /**
+     * Makes the meter treat this thread as the thread that applies commands. The meter notes the thread only when it
+     * times a command. One command in seven is timed, so this method applies seven commands.
+     */
     private void becomeOwner() {
         for (int i = 0; i < 7; i++) {
             meter.applied(meter.beginApply(), 0);

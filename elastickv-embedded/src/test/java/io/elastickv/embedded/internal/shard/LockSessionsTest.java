@@ -210,8 +210,9 @@ final class LockSessionsTest {
     }
 
     /**
-     * Changing the shard's ownership epoch makes a replica rebuild its indexes from the stored entries, as a restart
-     * does.
+     * Applies the same random commands to two replicas, which must behave identically. One replica repeatedly rebuilds
+     * its indexes from its stored entries, as after a restart. The test triggers each rebuild with a {@code RaiseEpoch}
+     * command.
      */
     @Test
     void randomCommandsNeverOverbookALockAndDoNotDependOnRebuilds() {

@@ -92,7 +92,10 @@ final class SplitWorld implements AutoCloseable {
     private record Given(
             OwnershipCommand.GiveSlots command, Shard to, Map<String, StoredValue> entries, boolean absorbed) {}
 
-    /** A merge's copy of slots from the right-hand shard, which has started while that shard still serves the slots. */
+    /**
+     * A merge in progress that copies slots from {@code right} to {@code left} while {@code right} still serves the
+     * slots.
+     */
     private record Copying(Shard left, long leftEpoch, Shard right, long rightEpoch, ChunkCopy copy) {
         boolean canContinue() {
             return left.epoch == leftEpoch && right.epoch == rightEpoch && copy.isValid();

@@ -47,7 +47,8 @@ final class BadSnapshots implements GroupSnapshots {
         if (mistake == Mistake.NO_COPY_ON_WRITE) {
             try {
                 while (!source.sessionsAreWritten && write.step()) {
-                    // Write the sessions from the current state. The other parts will come from a later state.
+                    // Write only the client sessions now. The planted bug takes the rest of the checkpoint from a later
+                    // state.
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -170,8 +170,8 @@ final class ElasticHost implements NodeStack.Host {
 
     @Override
     public long wallMillis() {
-        // Placement uses the wall time at process start, plus the time that the monotonic clock has measured since
-        // then.
+        // This clock never jumps. It starts at the wall time of the process start, and then follows the monotonic
+        // clock.
         return clockOffsetMillis + nanos() / MILLI;
     }
 

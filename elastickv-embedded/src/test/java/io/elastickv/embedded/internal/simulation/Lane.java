@@ -45,8 +45,11 @@ final class Lane {
     private @Nullable Session session;
     private long sequence;
     /**
-     * The Raft group in which the operation's session was opened. Other groups receive the acknowledgement in
-     * {@code ackedBelow}, which does not advance after the operation has left this group.
+     * The Raft group in which the operation's session was opened.
+     *
+     * <p>Each command tells the shard which sequence numbers of the session are finished. If the operation is
+     * redirected away from this group, that number is frozen in {@code ackedBelow}. All attempts at other groups send
+     * the frozen number.
      */
     private int home;
 
@@ -66,8 +69,9 @@ final class Lane {
      */
     private long timeNeeded;
     /**
-     * The timestamp up to which the current read has made the shard advance its log time, or 0 if it has not. A
-     * repeated range read passes this timestamp to the shard.
+     * The timestamp that the shard's log is known to have reached, because the current read has sent an
+     * {@code AdvanceTime} command. The value is 0 until that command succeeds. A range read includes this timestamp
+     * when it is retried.
      */
     private long timeReached;
 

@@ -88,7 +88,10 @@ class Mutation {
         return readsAreConfirmed();
     }
 
-    /** Returns whether a command with an unknown outcome, such as after a leader change, is reported as not applied. */
+    /**
+     * Returns true to plant this bug: a command is reported as not applied although its outcome is unknown. An outcome
+     * can be unknown after a leader change, for example.
+     */
     boolean unknownIsNotApplied() {
         return false;
     }

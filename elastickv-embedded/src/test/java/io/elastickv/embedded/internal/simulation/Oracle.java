@@ -24,8 +24,8 @@ final class Oracle {
         /** A digest of each entry and the term of its predecessor, by index and term. */
         final Map<Long, Long> entries = new HashMap<>();
 
-        // Three values for each log index: the digest from the first replica that applied the entry, the entry's term,
-        // and that replica's term at the time.
+        // The following arrays describe the first time that any replica applied each log index. They hold the digest of
+        // the command and its result, the entry's term, and the term that the replica was in.
         long[] applied = new long[256];
         long[] appliedTerm = new long[256];
         long[] appliedInTerm = new long[256];

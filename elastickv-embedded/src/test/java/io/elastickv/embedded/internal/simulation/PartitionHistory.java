@@ -28,9 +28,9 @@ final class PartitionHistory {
     private static final int OPERATIONS_SHOWN = 12;
 
     /**
-     * Makes the search prefer orders that use few writes with an unknown outcome. The search continues with the order
-     * that has the best score. Each completed operation in an order adds 1, and each unknown write subtracts this
-     * penalty.
+     * The penalty for assuming that a write with an unknown outcome took effect. The search always extends the
+     * candidate order with the highest score. The score is
+     * {@code completedOperations - UNKNOWN_WRITE_PENALTY * unknownWrites}.
      *
      * <p>Without the penalty, the search would try all subsets of the unknown writes before correcting a wrong order.
      */
@@ -99,8 +99,8 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // Skip this configuration if an earlier configuration reached the same state without using any other writes
-            // of unknown outcome. The earlier configuration has at least the same options left.
+            // Skip this configuration if the search has already reached the same state with a subset of its unknown
+            // writes. That earlier configuration can continue in every way that this configuration can.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {

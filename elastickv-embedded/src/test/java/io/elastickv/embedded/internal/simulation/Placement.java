@@ -114,9 +114,10 @@ final class Placement implements EventSink {
     // ---- waiting
 
     /**
-     * Runs the simulation until the future completes or times out. During this wait, the simulation may start a
-     * planning run of another placement driver. This method then returns only after that run has ended, as if the
-     * waiting thread were slow.
+     * Runs the simulation until the future completes or times out.
+     *
+     * <p>The method can return late. The simulation may run another placement driver during the wait, and that driver's
+     * planning run must end first. To the caller, the delay looks like a slow thread.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

@@ -289,8 +289,8 @@ final class Replica implements StateMachine, GroupListener {
 
     private long stateDigest() {
         if (simulation.scenario.services) {
-            // The number of entries may differ, because each replica divides the history of a watch into its own
-            // blocks.
+            // Leave the number of entries out of the digest. Replicas may store the same watch history in different
+            // numbers of entries.
             return Oracle.mix(machine.rememberedBytes(), Leftovers.digest(machine));
         }
         long digest = Oracle.mix(machine.size(), machine.rememberedBytes());

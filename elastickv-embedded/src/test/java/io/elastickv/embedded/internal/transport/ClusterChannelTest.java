@@ -147,7 +147,10 @@ class ClusterChannelTest {
         assertThat(nodes.get(0).call("n1", ECHO, "self".getBytes(UTF_8))).isEqualTo("self".getBytes(UTF_8));
     }
 
-    /** For example, the process temporarily has no memory, or cannot start a thread for a new connection. */
+    /**
+     * A sender thread must keep working after an {@link Error}. Such an error occurs if the process is briefly out of
+     * memory, or cannot start a thread for a new connection.
+     */
     @Test
     void aSenderThreadSurvivesAnError() throws Exception {
         List<PeerAddress> addresses = TestNode.addresses(2);

@@ -91,7 +91,8 @@ class PeerProcessTest {
         quickly().until(waiting::isCompletedExceptionally);
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
 
-        // The connection to a silent peer is replaced after three timeout periods. The first period has already passed.
+        // Calls to c must keep working until the node replaces its connection to the silent peer b. The replacement
+        // happens after three timeout periods, of which two remain.
         await().during(timeout.multipliedBy(2))
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> node.call("c", ECHO, new byte[] {1}).length == 1);

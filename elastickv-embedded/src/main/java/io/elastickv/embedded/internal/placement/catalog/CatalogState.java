@@ -183,8 +183,8 @@ public final class CatalogState {
      * it is removed from the cluster after its replicas have moved away. The history has a size limit, so this method
      * may miss a release that happened long ago.
      *
-     * @param sinceMillis the time at which the node joined the cluster. A release before this time is ignored, because
-     *     it ended an earlier membership of the node.
+     * @param sinceMillis the time at which the node joined the cluster. A node can leave the cluster and join again, so
+     *     the method ignores any removal from before this time.
      */
     public boolean hasReleased(String node, long sinceMillis) {
         return past.stream()
@@ -394,9 +394,9 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // Find the shard that this split has created, which is the shard whose slots all lie in the range to be
-                // split off. Mark the new shard as busy too, because the split still has to transfer the new shard's
-                // leadership in its last step.
+                // The last step of a split transfers the leadership of the shard that was split off. Keep that shard
+                // busy until the split has ended. The shard is recognized by its slots, which all lie in the requested
+                // range.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
  * the text is just the {@code directory} field. For a replica that was added later, the text is {@code directory + "."
  * + version}.
  *
- * <p>The {@code version} field can prove that a replica is permanently out of its Raft group. A group numbers its
- * configurations in increasing order. A replica with version 7 may be added only while that number is below 7. So if
- * configuration 7 or later is committed without the replica, the replica can never be added.
+ * <p>A Raft group numbers its membership configurations in increasing order. A replica's {@code version} acts as a
+ * deadline: a replica with version 7 must join the group by configuration 7. Once configuration 7 or later is committed
+ * without that replica, the replica is known to be out of the group permanently.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica
  * @param version the number of the Raft configuration that is meant to add this replica to its group, or 0 for a

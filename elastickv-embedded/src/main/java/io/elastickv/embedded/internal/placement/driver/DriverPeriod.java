@@ -87,8 +87,9 @@ final class DriverPeriod {
     }
 
     /**
-     * Returns whether the operation counts as recently finished. An operation counts if it finished within the last ten
-     * minutes. An older operation also counts if it finished after this placement driver took over.
+     * Returns whether the operation finished recently. The result is always true for an operation that finished under
+     * the current placement driver. For an operation that finished under an earlier driver, the result is true for ten
+     * minutes after the operation's end.
      */
     boolean hasJustEnded(PastOperation past, long now) {
         return !foundEnded.contains(past.id()) || now - translate(past.endedMillis()) < RECENT_MILLIS;

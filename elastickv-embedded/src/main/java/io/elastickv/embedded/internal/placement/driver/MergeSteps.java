@@ -20,9 +20,9 @@ import java.util.List;
  * Each chunk takes three steps. First, the source shard stops serving the chunk. Second, the target shard takes over
  * the chunk and its data. Third, the source shard deletes its copy of the data.
  *
- * <p>A merge moves slots in chunks, and can be aborted only between two chunks, when both shards are consistent. While
- * a chunk moves, there is a gap in which the source shard has stopped serving it and the target shard has not yet
- * started. If this gap may have begun, the chunk must finish moving, or its slots would stay unavailable.
+ * <p>A merge can be aborted only between two chunks of slots, when both shards are consistent. In the middle of a
+ * chunk's move, neither shard serves the chunk, so an abort would leave those slots unavailable. The move must
+ * therefore finish if the source shard may already have stopped serving the chunk.
  *
  * <p>When a merge has moved all slots out of the source shard, the empty shard is removed from the cluster's metadata.
  * Its replicas are deleted afterwards.

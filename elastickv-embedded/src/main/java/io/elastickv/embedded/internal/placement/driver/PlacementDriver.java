@@ -121,8 +121,8 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // Report an upgrade event only if the old cluster version was higher than the first version. Every new
-            // cluster starts at the first version and is raised automatically, which is not a real upgrade.
+            // Do not report the step up from the first cluster version. Every new cluster takes this step
+            // automatically, so the step is not a real upgrade.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
@@ -234,8 +234,8 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // Drop any operation that removes a drained node from the cluster. This plan considers only the Raft group that
-        // stores the catalog. A node that looks empty to this plan may therefore still hold replicas of shards.
+        // This plan must not remove drained nodes from the cluster. The planner was shown only the catalog's own Raft
+        // group and no shards. It may therefore take a node for empty although the node still holds replicas of shards.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
     }

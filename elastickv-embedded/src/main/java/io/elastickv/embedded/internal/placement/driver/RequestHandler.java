@@ -192,9 +192,9 @@ final class RequestHandler {
             }
         }
         if (known == null) {
-            // A node counts as removed if the history has a removal of its name that is later than its join time. With
-            // a wrong clock, the removal of an earlier node with the same name could look later than this join. So
-            // choose a join time that is later than every operation in the history.
+            // Make the join time later than every finished operation, even if the clock is wrong. The history may
+            // record the removal of an earlier node with the same name. If that removal seemed to come after this join,
+            // the new node would count as removed.
             long joined = Math.max(context.now(), catalog.lastEndMillis() + 1);
             edit.put(new CatalogNode(
                     join.name(),

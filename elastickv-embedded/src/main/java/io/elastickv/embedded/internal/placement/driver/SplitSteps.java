@@ -129,8 +129,8 @@ final class SplitSteps implements Steps {
         if (answer.state() == Answer.State.LATER) {
             return StepResult.STAY;
         }
-        // Ask the shard which slots it owns now, because the response to the split request may refer to an earlier
-        // attempt that was aborted.
+        // The response does not reliably show whether this split happened: the response may describe an earlier,
+        // aborted attempt. To find out, ask the shard which slots it owns now.
         Ownership owned = context.actions().ownership(parent.id());
         if (owned == null) {
             return StepResult.STAY;

@@ -30,9 +30,8 @@ public final class LoadReportCodec {
     private static final int LEADS = 1;
     private static final int CAUGHT_UP = 2;
     /**
-     * The lowest of the six bits that hold the node's utilization in a replica's flags byte. These bits hold 0 if the
-     * utilization is unknown. Otherwise they hold {@code 1 + round(utilization * USE_STEPS)}, where the utilization is
-     * between 0 and 1.
+     * The position of the node's utilization in a replica's flags byte. The utilization, a number from 0 to 1, occupies
+     * the upper six bits as {@code 1 + round(utilization * USE_STEPS)}. The stored value 0 means "unknown".
      */
     private static final int USE_SHIFT = 2;
 

@@ -40,9 +40,10 @@ public final class LoadTable {
      * checks:
      *
      * <ul>
-     *   <li>If shards whose load has just started have more than this share, the average loads count as misleading.
-     *   <li>If shards whose load has just stopped have more than {@code 1 - NOTICEABLE_SHARE}, the clients are assumed
-     *       to be pausing.
+     *   <li>The average loads count as misleading if more than 5 % of the operations go to shards that have only just
+     *       become busy.
+     *   <li>The clients are assumed to be pausing if shards that averaged more than 95 % of the operations have
+     *       suddenly gone quiet.
      * </ul>
      */
     private static final double NOTICEABLE_SHARE = 0.05;

@@ -78,8 +78,8 @@ public record ShardLoadStats(
             bytes += reading.readBytesPerSecond();
             SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
-                // Add the write rates of the individual slots only if the leader's report includes loads per slot. A
-                // leader deliberately leaves out the loads per slot until it has identified the hot keys in its slots.
+                // A leader deliberately reports no loads per slot until it has identified its hot keys. Until then,
+                // leave out the write rates per slot here as well.
                 here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
             slots = slots.plus(here);

@@ -35,8 +35,8 @@ final class Trends {
     /**
      * A stopped load counts as resumed once the latest measured rate reaches this fraction of the moving average.
      *
-     * <p>A fraction of 0.5 would be too low. A measurement can be half a second older than its report. That timing
-     * error alone can make a stopped load appear to run at half of the average.
+     * <p>The threshold must be above 0.5 because of timing errors. A report can contain a measurement that is half a
+     * second old. With such a report, a shard that has no load can seem to run at half of its average rate.
      */
     private static final double RESUMED_FROM = 0.75;
 

@@ -7,9 +7,11 @@ import java.util.List;
  * Divides the load of a shard whose leader is on an overloaded node. The overloaded node keeps one part, and the other
  * parts go to as few other nodes as are needed to end the overload.
  *
- * <p>The overloaded node passes pieces of the shard to the least loaded nodes, so that all these nodes end up with the
- * same load. For example, with node loads of 90, 20 and 10, the pieces are 20 and 30, and each node ends up at 40. All
- * pieces are planned at once, so no piece has to be split again later.
+ * <p>The goal is equal load on the overloaded node and on the least loaded nodes, which receive pieces of the shard.
+ * For example, take nodes A, B and C with loads of 90, 20 and 10. A gives 20 to B and 30 to C, which leaves each node
+ * with 40.
+ *
+ * <p>All pieces are planned at once, so no piece has to be split again later.
  */
 final class Division {
 

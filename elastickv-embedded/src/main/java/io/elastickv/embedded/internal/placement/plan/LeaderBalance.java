@@ -64,8 +64,9 @@ final class LeaderBalance {
      *
      * @param gain the minimum improvement that a leadership transfer must bring. The improvement is the drop in the
      *     maximum of the two nodes' values.
-     * @param gainPart a second minimum for the improvement, as a fraction of the transferred shard's value. A transfer
-     *     must improve the balance by at least {@code max(gain, gainPart * shardValue)}.
+     * @param gainPart the minimum improvement relative to the size of the transfer. For example, with 0.5, transferring
+     *     a shard with a load of 10 must lower the higher of the two nodes' loads by at least 5. A transfer must
+     *     satisfy both this minimum and {@code gain}.
      */
     private record Measure(
             double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {}
@@ -121,9 +122,11 @@ final class LeaderBalance {
      * Returns whether the node's recent load confirms an imbalance that the long-term average shows. The check is
      * needed because the long-term average may be out of date. Only the load from leading shards counts.
      *
-     * <p>Only a {@code measure} of the kind {@code LEADING_LOAD} is checked; for other kinds, the result is always
-     * true. If {@code high} is true, the node's recent load must be above the mean of all nodes. Otherwise, the load
-     * must be below the mean.
+     * <p>Pass true for {@code high} to confirm that the node's load is above the mean of all nodes. Pass false to
+     * confirm that the load is below the mean.
+     *
+     * <p>If {@code measure} counts leaders or slots instead of load, there is nothing to confirm and the result is
+     * true.
      */
     private boolean agrees(Measure measure, int node, boolean high) {
         double mean = nodes.mean(nodes.leadLoad);
@@ -225,8 +228,8 @@ final class LeaderBalance {
             leaders += nodes.leaders[n];
         }
         least = leaders == 0 ? 0 : led / leaders / 4;
-        // Take a leadership from another node only if that node keeps enough to lead. Otherwise, that node would itself
-        // fall so far below the mean that it would need more leaderships.
+        // A node that gives up a leadership must keep at least this much. Below this level, that node would itself need
+        // more leaderships.
         double kept = measure.mean / balance.leaderStart();
         while (measure.ofNode[node] < until && planning.mayTransfer()) {
             bestReduction = 0;

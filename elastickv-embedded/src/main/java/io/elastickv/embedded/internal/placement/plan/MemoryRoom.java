@@ -49,8 +49,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
          * The estimated memory use may exceed the node's limit by 8 %. Used when a node has lost its data and gets one
          * of its former replicas back.
          *
-         * <p>A node that was full before the loss needs this allowance to get all its replicas back. The reason is that
-         * the estimate is higher than the real use, and also includes temporary memory for the copy.
+         * <p>Without the extra 8 %, a node that was full before losing its data could not get all its replicas back.
+         * The same replicas would seem not to fit, because the estimate exceeds their real size and includes temporary
+         * memory for copying.
          */
         OVERDRAFT(-0.08);
 
@@ -97,9 +98,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     /**
      * Returns whether the node can receive a replica and still have room for new writes.
      *
-     * <p>The room for new writes is a fraction of the memory that is available for data, not of the total memory. For
-     * example, if the application leaves 100 MB for data, only 10 MB must stay free. Such a node can therefore still
-     * receive small replicas.
+     * <p>The node must keep 10 % of its data capacity free for new writes. Memory that the application occupies is not
+     * part of that capacity. For example, if the application leaves only 100 MB for data, just 10 MB must stay free, so
+     * small replicas still fit.
      *
      * @param held the data of the replicas that the node already has
      */

@@ -19,8 +19,8 @@ final class MemoryTracker {
      * A merge moves data in chunks, and the planner assumes that a chunk has at most {@code heapLimit / CHUNK_DIVISOR}
      * bytes. The heap limit is the heap usage at which a node refuses writes.
      *
-     * <p>Only a chunk that consists of one large slot can be bigger. For such a chunk, the merge itself checks that
-     * enough memory is free.
+     * <p>A chunk can exceed the assumed size only if the chunk is a single large slot. The planner does not cover this
+     * case. Instead, the running merge checks that such a chunk fits into memory.
      */
     private static final int CHUNK_DIVISOR = 8;
 

@@ -16,9 +16,9 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * After a node has failed to take a new replica, the planner prefers other nodes for {@code DOUBTFUL_COOLDOWNS *
-     * failureMillis}. {@link PlanSettings.Cooldowns#failureMillis} is the wait between two attempts, so the planner has
-     * time to try the other nodes.
+     * How long the planner prefers other nodes after a node has failed to take a new replica. The unit is
+     * {@link PlanSettings.Cooldowns#failureMillis}, the pause between two attempts. The period spans several attempts
+     * so that the planner gets to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 
@@ -171,9 +171,10 @@ final class NodeTable {
     }
 
     /**
-     * Returns the mean of a metric per active node. The sum includes every node that is not permanently lost, but is
-     * divided by the number of active nodes only. Draining and temporarily unreachable nodes are part of the sum
-     * because the active nodes will eventually have to carry their share too.
+     * Returns the value that each active node would have if the metric were shared evenly among the active nodes.
+     *
+     * <p>The total includes draining and temporarily unreachable nodes, because the active nodes will eventually have
+     * to take over from those nodes. The total excludes permanently lost nodes.
      */
     double mean(double[] metric) {
         double sum = 0;

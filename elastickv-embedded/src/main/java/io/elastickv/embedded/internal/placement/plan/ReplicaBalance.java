@@ -85,9 +85,11 @@ final class ReplicaBalance {
     /**
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
-     * <p>A {@code difference} of 2 or more is returned unchanged. A smaller {@code difference} is raised by 1, so that
-     * a node may always have one replica more or fewer than the mean. The raised value is capped at 2. Without the cap,
-     * a node with no replicas could count as balanced and never receive a replica.
+     * <p>{@code difference} is the deviation, in replicas, that the balancing threshold allows. A small deviation is
+     * widened, so that a node may always be one replica above or below the mean. For example, 0.3 becomes 1.3.
+     *
+     * <p>Widening stops at 2, so 1.5 becomes 2 and 3 stays 3. With more widening, a node without any replicas could
+     * count as balanced and never receive a replica.
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));

@@ -17,8 +17,9 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>While a node takes part in spreading load (see {@link SpreadingNodes}), the planner may give the node more load
- * even if its CPU is busy. The node is expected to cope by processing requests in larger batches.
+ * <p>A busy CPU normally keeps a node from receiving more load. The exception is a node that already takes part in
+ * spreading load (see {@link SpreadingNodes}). The planner expects that node to cope with more load by processing
+ * requests in larger batches.
  *
  * <p>Larger batches do not help a node that has a busy CPU but far less than the mean load. Other work must be using
  * that CPU, so the node does not count as having spare capacity.
@@ -50,8 +51,9 @@ final class Shortage {
     private static final double LEAST_ELASTIC = 0.4;
 
     /**
-     * The minimum number of shards that is needed to judge whether the load is spread evenly over the slots. The loads
-     * of fewer shards give too coarse a picture.
+     * Limits how much load one shard may have while the load still counts as evenly spread over the slots. In a cluster
+     * with at least this many active nodes, the limit is {@code 1 / LEAST_PARTS} of the total load. If fewer shards
+     * carry the load, their totals say too little about the individual slots.
      */
     private static final int LEAST_PARTS = 4;
 
@@ -73,10 +75,9 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // Compute the highest utilization at which a node may still take load. The limit is clearly below the
-        // utilization of the busiest node. A node that shares a resource with the busiest node measures nearly the same
-        // utilization, and so takes no load. The busiest node is chosen among the nodes above the mean load, because
-        // only those nodes give up load.
+        // A node may take load only if its utilization is at most "roomy", which is clearly below that of the busiest
+        // node. The gap excludes nodes that share a resource with the busiest node, because they measure nearly the
+        // same utilization. Only nodes above the mean load give up load, so only they can count as the busiest.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
@@ -91,9 +92,9 @@ final class Shortage {
             // A node that is short of CPU capacity needs to shed load only if it carries more than the mean load. If
             // the node carries less, something else is using its CPU, and moving load would not help.
             //
-            // A node with an unknown CPU utilization counts as needing to shed load unless its load is far below the
-            // mean. This low threshold lets the planner correct even small differences in the leader work of such
-            // nodes.
+            // If a node's CPU utilization is unknown, the threshold for shedding load is lower: well below the mean.
+            // The planner then keeps balancing by load, and can correct even small differences in the work of leading
+            // shards.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;

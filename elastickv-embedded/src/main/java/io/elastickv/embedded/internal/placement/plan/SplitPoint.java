@@ -179,9 +179,9 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     }
 
     /**
-     * Uses a sliding window to find the range of consecutive slots whose share of the shard's load is closest to
-     * {@code part}. Returns the split that moves this range to the new shard. If the existing candidate {@code best} is
-     * closer to {@code part}, returns {@code best} instead.
+     * Tries to improve on the split {@code best}. The goal is to move the fraction {@code part} of the shard's load to
+     * the new shard. A sliding window searches for the range of consecutive slots that comes closest to this goal.
+     * Returns {@code best} if no range is better.
      */
     private static SplitPoint window(int[] slot, double[] before, double part, SplitPoint best) {
         double total = before[slot.length];

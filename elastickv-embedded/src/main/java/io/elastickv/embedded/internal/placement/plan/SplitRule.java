@@ -16,12 +16,12 @@ final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * Decides whether two nodes are evened out by a leadership transfer or by a split. If at least this fraction of a
-     * shard's leader work has to move, no split is made. {@link LeaderBalance} transfers the leadership of the whole
-     * shard instead.
+     * The threshold for choosing a leadership transfer over a split. To even out two nodes, some fraction of one
+     * shard's leader work has to move. A smaller fraction than this threshold is split off. From the threshold upwards,
+     * {@link LeaderBalance} transfers the leadership of the whole shard.
      *
-     * <p>For example, nodes with leader loads of 100 and 40 are even once 30 has moved. That is 75 % of a shard with a
-     * load of 40, so the whole shard can move.
+     * <p>For example, node A has a leader load of 100 and node B of 40, so 30 has to move. If A leads a shard with a
+     * load of 36, then 30 is more than 75 % of that shard. The whole shard's leadership therefore moves to B.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
@@ -184,8 +184,9 @@ final class SplitRule {
 
     /**
      * Returns the node that should lead the new shard after a split, or {@link NodeTable#UNKNOWN} if no node qualifies.
-     * The method chooses the least loaded node that has a follower of the original shard. With the work of leading the
-     * new shard added, that node's load must not exceed the current load of the original leader's node.
+     * The result is the least loaded node with a follower of the original shard.
+     *
+     * <p>A node does not qualify if leading the new shard would make it busier than the current leader's node is now.
      */
     private int chooseChildLeader(int shard, double part) {
         int leader = shards.leader[shard];

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * replica moves and splits. It chooses the {@link Shift} that evens out the most load for the least effort. As a
  * result, a shard is split only if moving whole shards is clearly worse. A shard without load is never chosen.
  *
- * <p>One run of the planner works out the complete target layout. A limit on operations may keep a chosen move or
- * transfer from starting now. The rule then continues planning as if that operation had happened. It thus waits for the
- * good operation instead of starting a worse operation immediately.
+ * <p>The rule prefers waiting for a good operation to starting a worse operation now. Suppose that the best move or
+ * transfer cannot start because too many operations are running. The rule then pretends that the operation has
+ * happened, and plans the rest. One run of the planner thus works out the complete target layout.
  *
  * <p>Under a constant load, the rule eventually stops moving load. Each shift of load between two nodes clearly lowers
  * the maximum of their loads. Each shift therefore also lowers the sum of the squares of all nodes' loads, and that sum
@@ -40,8 +40,8 @@ final class SpreadRule {
      * because too many operations are running. Planning thousands of such operations would take seconds in a large
      * cluster.
      *
-     * <p>Once the run has planned this many waiting operations, each further waiting operation ends the planning for
-     * its node.
+     * <p>The first 64 operations that cannot start yet do not interrupt the planning. After that, the rule stops
+     * planning for a node as soon as one of the node's operations cannot start.
      */
     private static final int MOST_DELAYED = 64;
 

@@ -66,8 +66,12 @@ final class ZoneRule {
      * Returns the node that should give up its replica of the shard. The node comes from the zone with the most
      * replicas. Within that zone, followers are preferred to the leader, and then nodes with more load are preferred.
      *
-     * <p>The result is {@link NodeTable#UNKNOWN} if every zone has at most one replica of the shard, and also if the
-     * node of some replica is unknown.
+     * <p>Returns {@link NodeTable#UNKNOWN} in two cases:
+     *
+     * <ul>
+     *   <li>No zone has more than one replica of the shard.
+     *   <li>A replica is on a node that the cluster's metadata does not list.
+     * </ul>
      */
     private int crowded(int shard) {
         int best = NodeTable.UNKNOWN;

@@ -30,9 +30,9 @@
  *   <li>Adjacent shards that have been cold (almost idle) for a long time are merged.
  *   <li>Leaderships return to the node that is recorded as each shard's preferred leader, and are balanced among the
  *       nodes.
- *   <li>Shards that are too large are split. A shard may also be split if the nodes lead so few shards that leadership
- *       transfers cannot bring their loads to within 10 % of the mean. This second kind of split happens only if the
- *       planner has no other work and the nodes have CPU capacity left.
+ *   <li>Shards that are too large are split. Splits also even out the leaders' work. With only a few shards per node,
+ *       leadership transfers may be too coarse to bring every node within 10 % of the mean load. The planner then
+ *       splits a shard, but only if it has no other work and the nodes have spare CPU capacity.
  *   <li>The number of replicas per node is balanced, as far as that is possible without unbalancing the load.
  *   <li>When there is no other work, a split is undone if both halves have had the same leader and the same replica
  *       nodes for a long time.
@@ -68,14 +68,14 @@
  * <h2>Why the planner converges</h2>
  *
  * <ul>
- *   <li>Balancing starts when a node's load exceeds {@code mean * start}, and continues down to the lower threshold
- *       {@code mean * stop}. Both factors are settings. Between the two thresholds, the planner must know whether
- *       balancing has already started. It finds the answer in the cluster's history of recent operations (see
+ *   <li>Balancing has two configurable thresholds. It starts when a node's load exceeds {@code mean * start}, and stops
+ *       at the lower value {@code mean * stop}. A node between the thresholds sheds load only if its balancing is
+ *       already in progress. The planner tells this from the history of recent operations (see
  *       {@link io.elastickv.embedded.internal.placement.plan.SpreadingNodes}).
- *   <li>After a leadership transfer or a replica move, both nodes must have less load than the busier node had before.
- *       The margin must be at least the setting {@code gain}. Each operation thus lowers the sum of the squared node
- *       loads by at least {@code 2 * movedLoad * gain}. The sum cannot fall forever, so under a constant load the
- *       operations end.
+ *   <li>A leadership transfer or a replica move must lower the higher of its two nodes' loads by at least the setting
+ *       {@code gain}. Each such operation makes the loads more even: the sum of the squared node loads falls by at
+ *       least {@code 2 * movedLoad * gain}. That sum cannot fall below zero, so under a constant load the planner
+ *       eventually stops.
  *   <li>Some operations balance a count, such as the number of leaders or replicas per node, instead of the load. Such
  *       an operation must not raise a node's total load above {@code mean * stop}, the level at which load balancing
  *       stops.

@@ -147,8 +147,8 @@ class CheckpointerTest {
         reclaimer.update(Map.of(0, group), 0);
         cluster.store(0).delete(key);
 
-        // This checkpoint is small. Once the log before it has been discarded, the checkpoint serves as the fallback
-        // for recovery.
+        // Write a first checkpoint, which is small because the value is gone. After the log has been truncated,
+        // recovery depends on this checkpoint if a newer checkpoint is damaged.
         checkpointer.request(0);
         checkpointer.poll();
         started().run();

@@ -32,8 +32,13 @@ import org.slf4j.LoggerFactory;
  * crash, and some nodes have lost their data directories. A node that still has its directory is slow to read the
  * directory.
  *
- * <p>As long as any data directory of the cluster survives, no node may belong to a different cluster. In the end, all
- * nodes must be in the original cluster. Only if the last directory was lost must all nodes end up in one new cluster.
+ * <p>The expected outcome depends on which data directories survive:
+ *
+ * <ul>
+ *   <li>If at least one directory survives, all nodes must end up in the original cluster. No node may join a different
+ *       cluster in the meantime.
+ *   <li>If all directories are lost, all nodes must end up together in one new cluster.
+ * </ul>
  *
  * <p>In some simulated clusters, nodes have joined after the cluster was founded. There, all founding nodes (one or
  * several) may lose their directories while a node that joined later is running.
@@ -177,8 +182,8 @@ class FormationSimulationTest {
                 int node = i;
                 later(i == witness ? 0 : 1 + random.nextInt(random.nextBoolean() ? 50 : 5_000), () -> start(node));
                 if (cluster != null && i != witness && random.nextInt(4) == 0) {
-                    // Restart the node once more, without warning. This is not done during the very first start,
-                    // because a cluster that is forming would keep waiting for the member that disappeared.
+                    // Add an abrupt restart, but only if the cluster already exists. A cluster that is still forming
+                    // would keep waiting for the member that disappeared.
                     later(random.nextInt(8_000), () -> {
                         if (running[node] != null) {
                             stop(node);

@@ -353,9 +353,9 @@ final class LocalReplicasTest {
     }
 
     /**
-     * A newly split shard's replica that fails before its first checkpoint must get its state from other replicas. The
-     * only local source of that state is the parent shard's log. To recover from that source, the node would have to
-     * keep the parent's log until the next startup.
+     * If the replica of a newly split shard fails before its first checkpoint, it must fetch its state from other
+     * replicas. Rebuilding the state locally would need the parent shard's log, and would force the node to keep that
+     * log until the next startup.
      */
     @Test
     void aReplicaThatFailsBeforeItsFirstCheckpointIsOpenedToGetTheStateOfOthers() {

@@ -67,8 +67,8 @@ class ClockOfAFormerDriverTest {
         rig.succeed(0);
         rig.round();
         assertThat(told(rig)).containsExactly("n4");
-        // A placement driver reports only recent releases. After eleven minutes, the application is not told about n4
-        // again.
+        // The new placement driver repeats only recent notifications. After eleven minutes, the removal of n4 is too
+        // old to be reported again.
         rig.rounds(11 * ROUNDS_A_MINUTE);
         assertThat(told(rig)).isEmpty();
     }

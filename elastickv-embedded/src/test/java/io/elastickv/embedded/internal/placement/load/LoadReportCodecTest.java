@@ -80,8 +80,8 @@ final class LoadReportCodecTest {
                 assertThat(with[i] & 3).isEqualTo(without[i] & 3);
             }
         }
-        // Bytes 18 and 65 hold the flags of the two replicas. In the hex dump above, these are the 03 that follows
-        // shard ID 03, and the 02 that follows shard ID f0a204.
+        // Only the flags bytes of the two replicas may differ. In the hex dump above, byte 18 is the 03 after shard
+        // ID 03. Byte 65 is the 02 after shard ID f0a204.
         assertThat(changed).containsExactly(18, 65);
     }
 

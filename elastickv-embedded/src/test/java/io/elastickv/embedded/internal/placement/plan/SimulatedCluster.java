@@ -84,8 +84,9 @@ final class SimulatedCluster {
     long planNanos;
 
     /**
-     * For each shard, the offset of its slots in the per-slot arrays. Shards with the offset 0 have no entry. The
-     * offsets let several shards use the same slot numbers, so a simulation can have more shards than slots.
+     * Lets a simulation have more shards than there are slots, by letting shards use the same slot numbers. The data of
+     * a shard's slot is stored at {@code offset + slot} in the per-slot arrays. This map holds the offset for each
+     * shard id. A missing entry means 0.
      */
     private final Map<Integer, Integer> layers = new HashMap<>();
 

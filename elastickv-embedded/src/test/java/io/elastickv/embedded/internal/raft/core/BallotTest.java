@@ -63,9 +63,9 @@ class BallotTest {
     @Test
     void lossesOfDifferentTermsAreCountedSeparately() {
         long more = FORGOT + 2;
-        // Of three voters, the first may have lost entries up to term 7, and the second up to term 9. An entry of term
-        // 8 or 9 may have been committed by the second and third voters, and then lost by the second. Only the third
-        // voter would still have that entry, so the candidate needs the third vote.
+        // The first voter may have lost entries up to term 7, and the second voter up to term 9. Their two votes are
+        // not enough. Suppose that the second and third voters committed an entry of term 8 or 9, and the second voter
+        // lost it. Only the third voter knows of that entry, so the candidate needs the third vote too.
         assertThat(ballot(3, FORGOT, more).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, FORGOT, more, REMEMBERS).elects(LAST_TERM)).isTrue();
     }

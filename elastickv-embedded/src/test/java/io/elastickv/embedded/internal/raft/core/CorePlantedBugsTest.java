@@ -49,8 +49,9 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * The leader takes a follower's read request as confirmation of its leadership, and skips the ReadIndex round.
-         * The bug is that the leader does so even if these two nodes are not a majority.
+         * The leader skips the ReadIndex round for every read from a follower, and counts the follower's request as
+         * confirmation of its leadership. This shortcut is correct only if the leader and that follower together form a
+         * majority.
          */
         FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.MEMBERSHIP, new Rules() {
             @Override
@@ -218,8 +219,8 @@ class CorePlantedBugsTest {
             }
         })),
         /**
-         * All nodes have lost their last log entries, so the leader may have replaced committed entries. A node wrongly
-         * assumes that its committed entries still match the leader's log.
+         * A follower assumes, without checking, that its committed entries match the leader's log. The assumption fails
+         * after all nodes have lost their last log entries, because the leader may then replace committed entries.
          */
         COMMITTED_TAKEN_FOR_AGREED(new SimMutation(SimCluster.Profile.POWER_CUTS, new Rules() {
             @Override

@@ -65,8 +65,8 @@ class RaftMembershipTest {
     }
 
     /**
-     * A learner must become the leader if no other node can be elected. Here, the only other candidate needs the
-     * learner's vote. The learner cannot give that vote, because the learner has a longer log than the candidate.
+     * A learner must become the leader if no voter can win an election. In this test, n1 believes that the learner n4
+     * has been promoted, and so needs the vote of n4. But n4 has the longer log and must refuse the vote.
      */
     @Test
     void aLearnerWithTheLongestLogLeadsAsALastResortAndHandsOver() {

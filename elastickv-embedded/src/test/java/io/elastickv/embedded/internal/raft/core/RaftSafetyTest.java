@@ -262,8 +262,8 @@ class RaftSafetyTest {
         }
         assertThat(last).isNotNull();
         assertThat(last.matchIndex()).isEqualTo(2);
-        // A follower has verified that its entries match one leader's log. That check does not carry over to the next
-        // leader.
+        // A new leader takes over. Entry 2 was verified only against the old leader's log, so the follower must not
+        // acknowledge entry 2 to the new leader.
         step(c, "n1", "n3", append(4, 1, 1, 0));
         for (ScriptedCluster.Mail m : c.take("n1", "n3")) {
             assertThat(((AppendResponse) m.message()).matchIndex()).isLessThanOrEqualTo(1);

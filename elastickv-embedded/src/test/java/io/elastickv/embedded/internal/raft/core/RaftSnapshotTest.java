@@ -271,9 +271,9 @@ class RaftSnapshotTest {
         one.start("n1");
         byte[] marker = {42};
         one.core("n1").markLosses(wallMillis -> Optional.of(marker));
-        // A leader that has lost entries reports the loss by writing a marker entry. The node's "memory lost" flag must
-        // stay set until the marker is committed. If the flag were cleared earlier and the node crashed, the marker
-        // would never be written.
+        // The node has lost entries, and must record the loss in a marker entry when it becomes the leader. The
+        // memoryLost() flag must stay set until the marker is committed. Without the flag, a node that crashed in
+        // between would not know that it still has to write the marker.
         assertThat(one.core("n1").memoryLost()).isTrue();
 
         one.elect("n1");

@@ -301,7 +301,7 @@ final class SimCluster {
     }
 
     private @Nullable Checkpoint offered(SimNode source, SimNode node, long leastIndex) {
-        // Snapshots use their own connection, which may work although the link for messages is cut.
+        // A cut link blocks only half of the snapshot fetches, because snapshots use a separate connection.
         boolean cutOff = cut[source.place][node.place] && random.nextBoolean();
         if (!source.running() || cutOff || (faulty && random.nextInt(6) == 0)) {
             return null;

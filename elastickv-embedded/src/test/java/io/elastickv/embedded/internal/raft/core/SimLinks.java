@@ -27,7 +27,10 @@ final class SimLinks {
     private final long maxQueueNanos;
     private final boolean sharedWithOtherGroups;
 
-    /** The times at which each connection has sent its queue, indexed by source, target and connection. */
+    /**
+     * The time at which each connection will have finished sending all its queued messages. The indexes are the source
+     * node, the target node, and the connection (0 for small messages, 1 for bulk).
+     */
     private final long[][][] idleAtNanos;
 
     SimLinks(SimCluster cluster, SplittableRandom random) {

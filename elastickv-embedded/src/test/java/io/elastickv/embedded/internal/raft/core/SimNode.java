@@ -135,9 +135,9 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // Some restarts forget the stored commit index, because Raft normally does not need it. Runs with power cuts of
-        // all nodes always keep the index. In those runs, committed entries can be replaced, and a replica needs the
-        // index to notice that.
+        // Raft normally does not need a stored commit index, so some restarts forget it. The exception is runs in which
+        // all nodes lose power. There, a leader can replace committed entries, and a replica needs its old commit index
+        // to detect the replacement.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,

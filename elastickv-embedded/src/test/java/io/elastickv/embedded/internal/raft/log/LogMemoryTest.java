@@ -45,7 +45,10 @@ class LogMemoryTest {
         assertThat(future.awaitDurable()).isTrue();
     }
 
-    /** The model after each batch, and the newest state that must survive a crash of the operating system. */
+    /**
+     * The history of one log. {@code states} holds the expected contents after each batch. {@code synced} is the index
+     * of the newest state that must survive a crash of the operating system.
+     */
     private static final class Run {
         final List<Model> states = new ArrayList<>(List.of(new Model()));
         int synced;

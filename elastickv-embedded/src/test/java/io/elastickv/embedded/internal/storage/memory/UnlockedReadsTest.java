@@ -38,9 +38,8 @@ class UnlockedReadsTest {
     }
 
     /**
-     * Returns a store that contains {@link #KEY}, and that simulates a writer running during the next read. When the
-     * next read reaches the slot's bucket, the bucket runs {@code before}, looks up the key, and runs {@code after}.
-     * The two actions play the role of the writer.
+     * Returns a store that contains {@link #KEY} and simulates a write in the middle of the next read. The store runs
+     * {@code before} just before that read looks up the key, and {@code after} just afterwards.
      */
     private static MemoryStore storeWithOvertakenRead(Consumer<MemoryStore> before, Consumer<MemoryStore> after) {
         MemoryStore store = newStore();
