@@ -126,9 +126,9 @@ final class BackupContents {
     }
 
     /**
-     * Returns the time from which a restored cluster can safely continue issuing fencing tokens, in milliseconds
-     * since 1970. A lock's fencing token is derived from the time. A token derived from the returned time or a later
-     * time is larger than every token issued before the backup.
+     * Returns the time from which a restored cluster can safely continue issuing fencing tokens, in milliseconds since
+     * 1970. A lock's fencing token is derived from the time. A token derived from the returned time or a later time is
+     * larger than every token issued before the backup.
      */
     long millisAboveTokens() {
         return millisAboveTokens;

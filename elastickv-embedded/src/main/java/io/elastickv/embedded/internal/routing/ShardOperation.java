@@ -101,8 +101,8 @@ abstract class ShardOperation {
          */
         boolean needsResultFromLog;
         /**
-         * The size of the command if its capacity was reserved in advance through a {@link Reservation}, and
-         * otherwise 0. The node's limits on requests in flight do not count such a command a second time.
+         * The size of the command if its capacity was reserved in advance through a {@link Reservation}, and otherwise
+         * 0. The node's limits on requests in flight do not count such a command a second time.
          */
         int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */

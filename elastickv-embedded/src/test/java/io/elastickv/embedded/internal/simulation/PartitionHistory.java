@@ -29,8 +29,8 @@ final class PartitionHistory {
 
     /**
      * The penalty for assuming that a write with an unknown outcome took effect. The search always extends the
-     * candidate order with the highest score. The score is
-     * {@code completedOperations - UNKNOWN_WRITE_PENALTY * unknownWrites}.
+     * candidate order with the highest score. The score is {@code completedOperations - UNKNOWN_WRITE_PENALTY *
+     * unknownWrites}.
      *
      * <p>Without the penalty, the search would try all subsets of the unknown writes before correcting a wrong order.
      */
