@@ -61,6 +61,10 @@ final class LeaderPreference {
     private @Nullable String preferredNode;
     private final RaftCore core;
     private long handBackAtNanos = NEVER;
+
+    /** Whether the preferred leader's node has been unreachable at any time since this replica started. */
+    private boolean preferredWasAway;
+
     private long campaignAgainNanos = NEVER;
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long longestPauseNanos = LONGEST_PAUSE_NANOS;
@@ -82,6 +86,7 @@ final class LeaderPreference {
 
     void nodeReachable(String node, boolean reachable, long nowNanos) {
         if (node.equals(preferredNode)) {
+            preferredWasAway |= !reachable;
             handBackAtNanos = reachable ? nowNanos + HAND_BACK_AFTER_NANOS : NEVER;
         }
     }
@@ -131,9 +136,19 @@ final class LeaderPreference {
                 longestPauseNanos = LONGEST_PAUSE_NANOS;
             }
         }
+        if (handBackAtNanos != NEVER && !preferredWasAway && preferredLeads()) {
+            // A replica also starts the timer when the replica is created. If the preferred leader already leads and
+            // later gives up the leadership, the placement driver has asked for that, and handing back would undo it.
+            handBackAtNanos = NEVER;
+        }
         if (handBackAtNanos != NEVER && nowNanos - handBackAtNanos >= 0) {
             handBack();
         }
+    }
+
+    private boolean preferredLeads() {
+        String leader = core.leader();
+        return leader != null && MemberId.node(leader).equals(preferredNode);
     }
 
     private void handBack() {

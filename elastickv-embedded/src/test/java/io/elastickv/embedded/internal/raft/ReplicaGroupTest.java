@@ -722,6 +722,26 @@ class ReplicaGroupTest {
         }
     }
 
+    /**
+     * The placement driver transfers a new replica's leadership before that replica learns the new preferred leader.
+     */
+    @Test
+    void aLeadershipThatThePreferredLeaderHasGivenUpIsNotHandedBack() {
+        try (ReplicaFixture replica =
+                new ReplicaFixture(directory, config -> config, options -> options, "n2", "n1", "n2", "n3")) {
+            replica.manual.run(() -> replica.group.peerReachable("n2", true));
+            replica.receive("n2", append(1, 0, 0, 0));
+            replica.manual.advance(Duration.ofMillis(50));
+            replica.elect();
+            for (int i = 0; i < 20; i++) {
+                replica.manual.advance(Duration.ofMillis(200));
+                replica.acknowledge("n2");
+            }
+            assertThat(replica.hasSent("n2", RaftMessage.TimeoutNow.class)).isFalse();
+            assertThat(replica.group.status().role()).isEqualTo(Role.LEADER);
+        }
+    }
+
     @Test
     void aPreferredLeaderThatComesAndGoesGetsNothing() {
         try (ReplicaFixture replica =
