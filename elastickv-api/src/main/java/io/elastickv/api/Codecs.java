@@ -29,8 +29,8 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec behind {@link #jsonKey}. This codec may produce different bytes than {@link #codec}.
-         * Existing maps are not affected, because they keep using {@code codec} for their keys.
+         * Creates the JSON codec behind {@link #jsonKey}. This codec may produce different bytes than {@link #codec},
+         * because it does not have to find keys that were stored before {@code jsonKey} existed.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

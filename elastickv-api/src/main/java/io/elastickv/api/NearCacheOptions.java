@@ -121,8 +121,8 @@ public final class NearCacheOptions {
     }
 
     /**
-     * Returns options that make reads faster, because the cache does not have to encode the key on every read. The
-     * cache instead finds an entry by the key's {@code equals} and {@code hashCode}.
+     * Returns options that make reads faster: the cache finds an entry by the key's {@code equals} and
+     * {@code hashCode}. By default, every read encodes its key instead, which is slower but safe for mutable keys.
      *
      * <p>A lookup by {@code equals} is safe only if the stored key never changes, so the cache stores a copy that
      * {@code copier} makes. If all keys are immutable, pass {@code key -> key}.

@@ -28,9 +28,9 @@ public interface NodeProvisioner {
     void addNodes(int count, String reason);
 
     /**
-     * Called when the cluster no longer needs a node. All replicas and leaderships have been moved off the node, and
-     * the node has been removed from the cluster. The application should close the node. Afterwards, the application
-     * may delete the node's data directory and release the machine.
+     * Called when a node has been drained. All replicas and leaderships have been moved off the node, and the node has
+     * been removed from the cluster. The application should close the node. Afterwards, the application may delete the
+     * node's data directory and release the machine.
      *
      * @param node the name of the node
      */

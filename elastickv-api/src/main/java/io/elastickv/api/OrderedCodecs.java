@@ -36,8 +36,8 @@ import java.util.stream.Stream;
  * <p>All codecs of this class are thread-safe. Decoding throws {@link IllegalArgumentException} unless the bytes are a
  * valid encoding for the codec.
  *
- * <p>{@code OrderedCodecs} and {@link Codecs} encode the same key to different bytes. An existing map therefore cannot
- * switch from a codec of {@code Codecs} to a codec of {@code OrderedCodecs}.
+ * <p>The encodings of {@code OrderedCodecs} differ from the encodings of {@link Codecs}. An existing map therefore
+ * cannot switch from a codec of {@code Codecs} to a codec of {@code OrderedCodecs}.
  */
 public final class OrderedCodecs {
     private static final int EPOCH_SECOND_BITS = 56;

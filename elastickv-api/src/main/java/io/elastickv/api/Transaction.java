@@ -89,8 +89,10 @@ public interface Transaction {
     }
 
     /**
-     * Reads the value of a key together with the version and the expiry time. If this transaction has itself written
-     * the key, the value is not committed yet. In that case, the version is 0 and the expiry time is an estimate.
+     * Reads the value of a key together with the version and the expiry time.
+     *
+     * <p>A value that is not committed yet has the version 0, and its expiry time is an estimate. Such a value was
+     * written either by this transaction or by an earlier transaction that shares its commit.
      *
      * @param key the key to read
      * @return the value, or an empty optional if the key does not exist
@@ -101,9 +103,10 @@ public interface Transaction {
     }
 
     /**
-     * Reads the version, value length and expiry of a key, without needing to transfer the value. If this transaction
-     * has itself written the key, the value is not committed yet. In that case, the version is 0 and the expiry time is
-     * an estimate.
+     * Reads the version, value length and expiry of a key, without needing to transfer the value.
+     *
+     * <p>A value that is not committed yet has the version 0, and its expiry time is an estimate. Such a value was
+     * written either by this transaction or by an earlier transaction that shares its commit.
      *
      * @param key the key to read
      * @return the metadata, or an empty optional if the key does not exist
