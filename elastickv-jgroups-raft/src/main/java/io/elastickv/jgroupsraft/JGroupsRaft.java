@@ -61,7 +61,8 @@ import org.jgroups.JChannel;
  * through the builder's seeds. {@link Elastickv#tls} and {@link Elastickv#sharedSecret} secure this default stack.
  *
  * <p>To use other JGroups protocols, pass a JGroups configuration to {@link #stack}, or a channel to {@link #channel}.
- * Your own stack must provide its own encryption. The node refuses to start if TLS is set on the builder as well.
+ * Your own stack must provide its own encryption. With your own stack, the node refuses to start if TLS or a shared
+ * secret is set on the builder.
  *
  * <p>{@link Elastickv#start()} throws an {@link IllegalArgumentException} if the builder has a setting that this engine
  * cannot honor, such as {@link Elastickv#scaling}.

@@ -53,8 +53,8 @@ public interface ReplicatedState {
      * Writes, in the background, a checkpoint that covers all entries delivered so far. The protocol calls this method
      * when jgroups-raft's {@code snapshot} operation is invoked, and when the log exceeds {@code max_log_size}.
      *
-     * <p>An implementation may also write checkpoints on its own initiative. After each such checkpoint, it calls
-     * {@link SafeRaft#compact}.
+     * <p>An implementation may also write checkpoints on its own initiative. It then calls {@link SafeRaft#compact}
+     * when the log entries that a checkpoint covers may be removed.
      *
      * @return a future with the index of the checkpoint, completed when the checkpoint is durable
      */

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * has voted in this election and has not restarted since.
  *
  * <p>Any member that knows no leader may coordinate an election. Members wait before they start, and the wait grows
- * with a member's position in the JGroups view. Each election begins with a non-binding pre-vote. A node that cannot
- * win therefore raises no terms and cannot disturb a working leader.
+ * with a member's position in the JGroups view. The member begins with a non-binding pre-vote. A node that cannot win
+ * therefore raises no terms and cannot disturb a working leader. An explicitly requested election, as in a leadership
+ * hand-over, skips the pre-vote.
  */
 final class Voting {
 

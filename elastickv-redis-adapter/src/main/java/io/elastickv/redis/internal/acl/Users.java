@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
  * The users of one adapter. Thread-safe.
  *
  * <p>A user named {@code default} always exists. If the adapter has no password, no users and no ACL file, the default
- * user needs no password and may do everything. If any of these three is configured, the default user is disabled until
- * the configuration explicitly defines it. Redis, in contrast, would leave the default user enabled.
+ * user needs no password and may do everything. If any of these three is configured, the default user is disabled
+ * unless the configuration defines it. Setting the adapter's password counts as such a definition. Redis, in contrast,
+ * would leave the default user enabled.
  */
 public final class Users {
 

@@ -62,8 +62,9 @@ final class CacheMemory {
     private static final double SHRINK_BY = 0.1;
 
     /**
-     * Between two memory checks, this cache manager may fill only {@code 1 / WRITERS} of a node's remaining memory. For
-     * example, if 80 MB remain, the manager may write 10 MB. The rest is left for replicas and for other writers.
+     * Between two memory checks, this cache manager may fill only {@code 1 / WRITERS} of the room that remains until a
+     * node reaches {@link #SKIP_AT}. For example, if 80 MB of room remain, the manager may write 10 MB. The rest is
+     * left for replicas and for other writers.
      */
     private static final int WRITERS = 8;
 
@@ -182,7 +183,7 @@ final class CacheMemory {
 
         /**
          * Starts a memory check if one is due. A check can measure only completed writes. Except for the very first
-         * check, this method therefore waits until a write has completed since the previous check.
+         * check, this method therefore starts no check while all unmeasured writes are still in flight.
          */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Lets concurrent callers share one call of the loader when they all miss the same cache key. Thread-safe.
  *
  * <p>On each node, the first caller loads the value while the other callers wait. A blocking load also takes a
- * cluster-wide lock. Waiting only avoids duplicate work, so a caller never fails or hangs because of another caller's
- * load:
+ * cluster-wide lock. Waiting only avoids duplicate work, so a caller never fails or waits forever because of another
+ * caller's load:
  *
  * <ul>
  *   <li>If a load fails or is cancelled, a waiting caller runs its own loader.

@@ -83,8 +83,8 @@ final class SessionEvents {
     }
 
     /**
-     * Waits briefly before the first write of a session if the subscription to session changes is still being set up.
-     * Later writes do not wait.
+     * Waits briefly if the subscription to session changes is still being set up. Only the repository's first write
+     * waits, and later writes do not.
      */
     void awaitBeforeWrite() {
         if (writesWait) {
