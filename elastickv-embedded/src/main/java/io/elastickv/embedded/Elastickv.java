@@ -574,13 +574,13 @@ public final class Elastickv {
      * entries after the checkpoint, and the checkpoint allows older entries to be deleted. Smaller values make restarts
      * faster but cause more disk writes.
      *
-     * <p>A replica writes a checkpoint in two situations:
+     * <p>These settings make a replica write a checkpoint in two situations:
      *
      * <ul>
      *   <li>The replica's log has grown enough since the last checkpoint. The growth must be at least
      *       {@code minimumBytes}, and also at least the size of that checkpoint.
-     *   <li>The node's log, which all its replicas share, exceeds {@code logLimitBytes}, and this replica still needs
-     *       the oldest part. After the checkpoint, the replica no longer keeps that part from being deleted.
+     *   <li>The node's log, which all its replicas share, exceeds {@code logLimitBytes}, and the oldest part cannot be
+     *       deleted because this replica still needs that part.
      * </ul>
      *
      * @param minimumBytes the minimum growth of a replica's log between checkpoints, in bytes; the default is 16 MiB

@@ -25,8 +25,8 @@ final class CutQueue {
     static final long WAIT_NANOS = 1_000_000_000L;
 
     /**
-     * How long an export may send no request before the queue assumes that the export's node has died. The export then
-     * loses its current turn, or its place in the queue.
+     * The time after which the queue assumes that an export's node has died. An export loses its turn this long after
+     * the turn started. A waiting export loses its place if it sends no new request for this long after a refusal.
      *
      * <p>A healthy export finishes its turn within these three seconds. The export needs at most one second to pause
      * the shards' writes, and at most two seconds to resume the writes.

@@ -64,9 +64,8 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Cancels a shard's pending splits and pending requests to give slots away. Each of these requests expects a
-     * certain version of the shard's slot assignment (the epoch). This method raises the version, so the shard rejects
-     * the requests.
+     * Makes a shard reject the pending requests to split or to give slots away that expect the given epoch. The epoch
+     * is the version of the shard's slot assignment. The shard raises its epoch, so those requests no longer match.
      */
     public static final int FENCE_EPOCH = 18;
 

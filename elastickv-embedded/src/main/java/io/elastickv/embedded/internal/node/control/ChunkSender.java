@@ -40,9 +40,9 @@ final class ChunkSender {
     private static final int ENVELOPE_BYTES = 32;
 
     /**
-     * How often a merge retries one part of its data if the leader of the receiving shard refuses the part. All retries
-     * together take about one second. Retrying for longer could be futile, because the receiving shard may have a
-     * different leader by then.
+     * The maximum number of times that a merge retries one part of its data if the leader of the receiving shard
+     * refuses the part. All retries together take about one second. Retrying for longer could be futile, because the
+     * receiving shard may have a different leader by then.
      */
     private static final int MAX_REFUSALS = 20;
 

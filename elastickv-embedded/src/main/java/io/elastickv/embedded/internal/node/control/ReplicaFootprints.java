@@ -16,9 +16,9 @@ import java.util.WeakHashMap;
  * been compacted, the replica replays the whole log. The new replica therefore passes through earlier states of the
  * shard. If data has been deleted in the meantime, those states are larger than the current state.
  *
- * <p>The estimate is the largest size that the shard has had since its newest checkpoint. For example, if a shard
- * shrinks from 100 MB to 10 MB, the estimate stays at 100 MB until the next checkpoint. A shard that has shrunk writes
- * that checkpoint soon (ADR 0040). Thread-safe.
+ * <p>The estimate is the largest size that the shard reaches during a new replica's replay. For example, if a shard
+ * shrinks from 100 MB to 10 MB, the estimate stays at 100 MB at least until the next checkpoint. A shard that has
+ * shrunk writes that checkpoint soon (ADR 0040). Thread-safe.
  */
 final class ReplicaFootprints {
 

@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *       in this node's discovery (the source of peer addresses).
  * </ul>
  *
- * <p>The old cluster must still be in use, because it might have been shut down for good. A single node of that cluster
- * that was left running by accident must not make this node abandon the new cluster.
+ * <p>The node checks that the old cluster is in use because that cluster might have been shut down for good. A single
+ * node of that cluster that was left running by accident must not make this node abandon the new cluster.
  */
 public final class OtherClusters {
 
