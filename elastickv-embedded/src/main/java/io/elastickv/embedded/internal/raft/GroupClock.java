@@ -5,8 +5,8 @@ package io.elastickv.embedded.internal.raft;
  * the largest timestamp in the log.
  *
  * <p>If the previous leader's wall clock was ahead, the newest timestamps in the log lie in the future. The new
- * leader's clock then continues from those timestamps. It must not stand still until the wall clock catches up, because
- * no key would expire in the meantime.
+ * leader's clock then continues from those timestamps. If this clock stood still until the wall clock caught up, all
+ * commands would get the same timestamp, and no key would expire in the meantime.
  *
  * <p>While this clock is ahead of the wall clock, this clock runs slightly slow, so that the wall clock eventually
  * catches up. Without the slowdown, a single leader whose wall clock was set too far ahead would keep the log's

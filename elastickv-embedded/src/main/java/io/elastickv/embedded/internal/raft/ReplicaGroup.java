@@ -48,9 +48,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All methods must be called on the group's event loop, unless they are documented as thread-safe.
  *
- * <p>Three failures stop the replica permanently: an exception in {@link StateMachine#apply}, an exception in the Raft
- * core, and a failed log write. A stopped replica neither votes nor acknowledges entries. A failure to write a
- * checkpoint or to fetch a snapshot does not stop the replica, which continues with its current state.
+ * <p>Some failures stop the replica permanently. Examples are an exception in {@link StateMachine#apply}, an exception
+ * in the Raft core, and a failure to write or read the log. A stopped replica neither votes nor acknowledges entries. A
+ * failure to write a checkpoint or to fetch a snapshot does not stop the replica, which continues with its current
+ * state.
  */
 public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker {
 

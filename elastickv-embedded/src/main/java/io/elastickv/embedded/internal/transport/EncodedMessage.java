@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 /**
  * A message that knows its encoded size and writes itself directly into a frame.
  *
- * <p>If a message for a Raft group is large, a background thread encodes it after the send method has returned. Such a
- * message must therefore be immutable.
+ * <p>A background thread encodes a Raft group's message later if the message is large or is passed to
+ * {@link ClusterChannel#sendGroupBulk}. Such a message must therefore be immutable.
  *
  * <p>For all other messages, {@link #size} and {@link #writeTo} are called on the caller's thread, before the send
  * method returns. Those messages may therefore refer to the caller's mutable state, and may be reused afterwards.

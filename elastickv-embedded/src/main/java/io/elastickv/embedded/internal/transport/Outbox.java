@@ -331,7 +331,7 @@ final class Outbox {
      * Drops all queued messages. Any thread may call this method.
      *
      * <p>A dropped message may still reach the peer if another thread is writing it to the network at that moment. Only
-     * a call from the writing thread itself guarantees that the dropped messages were never sent.
+     * the writing thread itself may therefore conclude from the result that a message was not sent.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

@@ -24,8 +24,8 @@ import java.util.List;
  * the loss in one of two ways:
  *
  * <ul>
- *   <li>A majority votes for the candidate without reporting a loss in term 4 or later. Those voters would have refused
- *       a candidate that lacks committed entries of term 4.
+ *   <li>A majority votes for the candidate without reporting a loss in term 4 or later. If the candidate lacked a
+ *       committed entry of term 4, at least one of those voters would have refused the candidate.
  *   <li>So many voters report a loss in term 4 or later that the other voters cannot form a majority. For example, two
  *       of three voters report the loss. Waiting is then pointless, so any majority of votes elects the candidate.
  *       Entries that the candidate lacks are lost.

@@ -40,8 +40,8 @@ public record LogEntry(long index, long term, EntryKind kind, byte[] payload) {
     }
 
     /**
-     * Returns the size of this entry for the purpose of two limits: the bytes in flight to a follower, and the bytes in
-     * the entry cache.
+     * Returns the size of this entry as counted by the Raft core's size limits. Examples are the limits on the bytes in
+     * flight to a follower and on the bytes in the entry cache.
      */
     int countedBytes() {
         return payload.length + OVERHEAD_BYTES;

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * them with. To get newer entries, the follower sends a {@link MemoryLost} request. The leader then forgets the
  * follower's position, and searches for a common entry again, starting from the end of the leader's log.
  *
- * <p>A member's Raft core stops in two cases:
+ * <p>Comparing a member's log with the leader's log stops the member's Raft core in two cases:
  *
  * <ul>
  *   <li>The member's log has no entry in common with the leader's log.

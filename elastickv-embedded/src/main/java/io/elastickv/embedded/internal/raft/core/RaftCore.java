@@ -220,8 +220,8 @@ public final class RaftCore {
      * writes.
      *
      * @param entries supplies the maximum number of entries that a new learner may replay. If no checkpoint can be
-     *     written at the moment, the supplier must return {@link #NO_REPLAY_LIMIT}, so that learners do not wait for a
-     *     checkpoint.
+     *     written at the moment, the supplier must return {@link #NO_REPLAY_LIMIT}. That value also ends the wait of
+     *     learners that have already asked for a new checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -664,8 +664,8 @@ public final class RaftCore {
 
     /**
      * Returns whether the group is quiescent, which means that the group is idle and this member neither sends nor
-     * expects heartbeats. A quiescent member needs no periodic calls to {@link #tick}. The caller must call
-     * {@code tick} only at {@link #nextDeadlineNanos()}, and before passing the next event to the core.
+     * expects heartbeats. A quiescent member needs no periodic calls to {@link #tick}. The caller must still call
+     * {@code tick} at {@link #nextDeadlineNanos()}, and before passing the next event to the core.
      */
     public boolean isQuiescent() {
         return quiescence.isQuiescent();

@@ -70,7 +70,7 @@ public sealed interface RaftMessage {
     }
 
     /**
-     * The AppendEntries request (Ongaro, figure 3.1). A request without entries has one of three purposes:
+     * The AppendEntries request (Ongaro, figure 3.1). A request without entries has purposes such as these:
      *
      * <ul>
      *   <li>to serve as a heartbeat

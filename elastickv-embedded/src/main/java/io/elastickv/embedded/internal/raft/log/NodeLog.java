@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * they come from different event loops. The batches of one write are called a frame, and a single fdatasync makes the
  * frame durable.
  *
- * <p>Three events make the log fail permanently, which the code calls <em>poisoning</em>: a failed write, a failed
- * sync, and corruption found during a read. All queued and later batches then fail with an exception whose message
- * tells the operator what to do.
+ * <p>Some errors make the log fail permanently, which the code calls <em>poisoning</em>. Examples are a failed write, a
+ * failed sync, and corruption found during a read. All queued and later batches then fail with an exception whose
+ * message tells the operator what to do.
  *
  * <p>The log cannot continue after a failed sync, because the content of the disk is then unknown (Rebello et al., "Can
  * Applications Recover from fsync Failures?", USENIX ATC 2020). After a failed write or sync, restarting the node

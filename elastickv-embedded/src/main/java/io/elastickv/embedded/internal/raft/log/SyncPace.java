@@ -38,8 +38,9 @@ final class SyncPace {
     private static final long TOLERABLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * Limits slow log writes to about a tenth ({@code 1 / PARTS}) of the elapsed time. If slow writes take more time
-     * than that, {@link #isQuick} returns false, and event loops leave the syncing to the writer thread.
+     * The share of the elapsed time that slow log writes may take before the disk counts as slow: about a tenth
+     * ({@code 1 / PARTS}). If slow writes take more time than that, {@link #isQuick} returns false, and event loops
+     * leave the syncing to the writer thread.
      *
      * <p>The limit works like a token bucket. Each slow write, on any thread, subtracts its duration from a budget. The
      * budget regains 1 ms in every {@code PARTS} ms.

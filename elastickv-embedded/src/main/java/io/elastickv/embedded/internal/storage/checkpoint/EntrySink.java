@@ -11,8 +11,9 @@ public interface EntrySink {
     /**
      * Receives one entry, whose key and value are ranges of the given arrays.
      *
-     * @param version the entry's version: the Raft log index of the last change to the value, plus an offset. A shard
-     *     raises its offset when it takes over keys in a merge, so that versions keep growing.
+     * @param version the entry's version: the Raft log index of the last change to the value, plus the shard's version
+     *     offset at that time. A shard raises its offset so that versions keep growing, for example when it takes over
+     *     keys in a merge.
      * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
      */
     void putEntry(

@@ -19,8 +19,8 @@ final class ScanIndex {
     /** One more than the largest hash. */
     static final int END = 1 << 24;
 
-    // A small slot sorts its keys by hash for each scan. The slot switches to a permanent sorted tree when it has more
-    // than MAX_SORTED_KEYS keys, or a key longer than MAX_SORTED_KEY_BYTES.
+    // A small slot sorts its keys by hash for each scan. The slot switches to a sorted tree when it has more than
+    // MAX_SORTED_KEYS keys, or a key longer than MAX_SORTED_KEY_BYTES. The tree is kept until the slot is empty.
     private static final int MAX_SORTED_KEYS = 512;
     private static final int MAX_SORTED_KEY_BYTES = 1024;
 
