@@ -15,10 +15,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Splits the shard. The slots from {@code firstSlot} on become a new shard whose replicas are on the same nodes.
      * The result is {@link CommandResult.ShardSplit}.
      *
-     * <p>The shard refuses the split with {@link CommandResult.WrongShard} in two cases:
+     * <p>The shard refuses the split with {@link CommandResult.WrongShard} in these cases:
      *
      * <ul>
      *   <li>One of the two resulting shards would have no slots.
+     *   <li>The shard still keeps the entries of slots that it has handed to another shard.
      *   <li>The shard's epoch (the version of its slot assignment) is not the expected epoch. Because of this check, a
      *       repeated proposal cannot split the shard a second time.
      * </ul>

@@ -6,8 +6,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  * Tells the shard that owns {@code slot} that a backup is being restored (ADR 0033). The backup was taken at the time
  * {@code millis}.
  *
- * <p>The result is {@link CommandResult.Covered}, which names the last slot that the command has affected. For example,
- * if {@code slot} is 100 and the shard owns the slots 0 to 499, the result names slot 499.
+ * <p>The result is {@link CommandResult.Covered}, which tells the sender which slots the command has covered. The
+ * result names the last slot of the shard's contiguous slot range that contains {@code slot}. For example, if
+ * {@code slot} is 100 and the shard owns the slots 0 to 499, the result names slot 499.
  *
  * <p>If the latest timestamp in the shard's applied log is before {@code millis}, the shard makes its version numbers
  * jump ahead. Later writes then get larger versions than any write that was made before {@code millis}. The fencing

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>A prepare or commit of a transaction that may hold locks never waits for an older transaction. It may wait for
- *       the prepare, the commit or the prepared writes of a younger transaction. All these waits lead from older to
+ *   <li>A prepare or commit of a transaction that may hold locks never waits for an older transaction. It may wait only
+ *       for the prepare, the commit or the prepared writes of a younger transaction. All these waits lead from older to
  *       younger transactions, so they cannot form a cycle. Any other request can thus safely wait for a prepare or
  *       commit.
  *   <li>A transaction locks its keys in a fixed order: shard by shard, from the lowest slot to the highest. A lock

@@ -26,8 +26,8 @@ final class PendingChanges {
     private record Pending(History history, KeyChange change) {
         /**
          * Returns the key by which the changes of one command are sorted. For a history that stores changes in blocks,
-         * the key is the change's position. For any other history, the key is a constant, so that the changes keep
-         * their original order, as in cluster version 2.
+         * the key is the change's position, because a block needs its changes in that order. For any other history, the
+         * key is a constant, so that the changes keep their original order, as in cluster version 2.
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;
@@ -37,8 +37,8 @@ final class PendingChanges {
     private final List<Pending> changes = new ArrayList<>();
 
     /**
-     * The watch histories that could not record a change of the current command, because the key's previous value
-     * exceeded the size limit.
+     * The watch histories that could not record a change of the current command, because the command's previous values
+     * together would have exceeded {@link #MAX_PREVIOUS_BYTES}.
      */
     private final Set<History> incomplete = new LinkedHashSet<>();
 
@@ -49,8 +49,8 @@ final class PendingChanges {
     }
 
     /**
-     * Adds a change, with the key's previous value, for the given histories. If the previous value would exceed the
-     * size limit, the histories are marked as incomplete instead.
+     * Adds a change, with the key's previous value, for the given histories. If the command's previous values together
+     * would then exceed {@link #MAX_PREVIOUS_BYTES}, the histories are marked as incomplete instead.
      */
     void addWithPrevious(List<History> histories, KeyChange change) {
         byte[] previous = change.previous();

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A query in one slot is linearizable. The query blocks writes to the slot while it reads the entries, the latest
  * timestamp in the shard's log, and the key locks of transactions.
  *
- * <p>A query cannot miss the writes of a committed transaction. A transaction releases its key locks only after its
- * writes are visible. The query therefore either sees the writes, or finds a lock and reports that it is blocked.
+ * <p>A query in one slot cannot miss the writes of a committed transaction. A transaction releases its key locks only
+ * after its writes are visible. The query therefore either sees the writes, or finds a lock and reports that it is
+ * blocked.
  */
 final class RangeQueries {
 

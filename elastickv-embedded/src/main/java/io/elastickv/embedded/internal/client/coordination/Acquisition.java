@@ -105,9 +105,9 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // The caller does not want to wait, but the shard has queued the request. The shard does that only if
-                // the permits were already released, and a finishing transaction still occupies them. The permits will
-                // be free very soon, so wait briefly.
+                // Even if the caller does not want to wait, the shard may queue the request. That happens only if the
+                // permits were already released, and a finishing transaction still occupies them. The permits are
+                // normally free very soon, so wait briefly.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

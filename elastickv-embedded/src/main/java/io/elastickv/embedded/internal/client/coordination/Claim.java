@@ -72,7 +72,8 @@ abstract class Claim {
 
     /**
      * Returns the time until which this node may rely on the lease. The shard keeps the lease longer than this node
-     * assumes: the shard starts to count later, and adds 10 % to allow for different clock rates.
+     * assumes, for two reasons. The shard starts to count later, and this node subtracts 10 % of the lease to allow for
+     * different clock rates.
      */
     private long validUntil(long sentNanos) {
         return sentNanos + leaseNanos - leaseNanos / 10;

@@ -30,7 +30,7 @@ final class SizeKeeper {
     /**
      * The assumed number of nodes that write to the map. A node notices the writes of other nodes only when it counts
      * the map's entries, so it must leave room for those writes. For example, if the map had room for 800 entries at
-     * the last count, this node counts again after at most 100 of its own writes.
+     * the last count, the next count is due after at most 100 of this node's own writes.
      */
     private static final int WRITING_NODES = 8;
 

@@ -88,8 +88,8 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Returns the time that the leader of a key's shard has reported. If the leader's time is unknown, returns this
-     * node's time.
+     * Returns the time that the leader of a key's shard has reported. If the leader has reported no time, returns this
+     * node's time, corrected by the result of {@link #measureLeaderClock} if there is one.
      */
     long leaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);

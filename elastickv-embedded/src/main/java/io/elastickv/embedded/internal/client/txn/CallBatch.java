@@ -187,9 +187,9 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>The call cannot return outdated values. A call that arrived before the batch started is safe, because the
-     *       values were fetched after its arrival. A later call is safe only if the batch is certain to end with a
-     *       commit, which validates all reads.
+     *   <li>The call cannot return outdated values. A call that arrived no later than the batch's initial calls is
+     *       safe, because the values were fetched after its arrival. A later call is safe only if the batch is certain
+     *       to end with a commit, which validates all reads.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {

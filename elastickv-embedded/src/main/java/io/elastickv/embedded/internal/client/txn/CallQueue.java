@@ -35,7 +35,7 @@ final class CallQueue {
 
     /**
      * The number of upcoming batches that start without waiting for more calls. The count is set when such a wait was
-     * futile, because the callers sent no further calls.
+     * futile, because fewer than half of the expected calls arrived.
      */
     private int batchesWithoutGathering;
 

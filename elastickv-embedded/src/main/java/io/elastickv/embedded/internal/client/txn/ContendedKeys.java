@@ -29,8 +29,8 @@ final class ContendedKeys {
      * Records that an attempt has failed with a conflict on the keys. {@code series} identifies the transaction or call
      * queue that made the attempt.
      *
-     * <p>A key counts as contended only after two different transactions or call queues have had conflicts on the key.
-     * Repeated conflicts of a single transaction are not enough.
+     * <p>This method marks a key as contended only after two different transactions or call queues have had conflicts
+     * on the key. Repeated conflicts of a single transaction are not enough.
      */
     synchronized void conflicted(Collection<Bytes> keys, long series, long nowNanos) {
         removeOld(nowNanos);

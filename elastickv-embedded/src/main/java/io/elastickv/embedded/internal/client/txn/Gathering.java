@@ -18,8 +18,8 @@ final class Gathering {
     final CallQueue queue;
 
     /**
-     * The keys that the calls of the previous batch used. The same callers are expected to call again with these keys.
-     * The keys therefore stay assigned to the queue during the wait, so that the new calls join this queue.
+     * The keys that the calls of the previous batch declared. The same callers are expected to call again with these
+     * keys. The keys therefore stay assigned to the queue during the wait, so that the new calls join this queue.
      */
     final Collection<Bytes> keys;
 

@@ -208,8 +208,8 @@ public final class TwoPhaseCommit {
 
     /**
      * Tells the prepared slots to apply or discard their writes, and waits for their answers. The outcome of the commit
-     * is already decided. The wait only ensures that a scan or a non-linearizable read directly after the commit sees
-     * the writes.
+     * is already decided. The only purpose of the wait is to let a scan or a non-linearizable read find the writes
+     * directly after the commit.
      */
     private CompletableFuture<CommandResult> conclude(CommandResult result) {
         boolean committed = isApplied(result);
