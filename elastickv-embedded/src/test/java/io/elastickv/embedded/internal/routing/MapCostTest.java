@@ -167,7 +167,7 @@ final class MapCostTest {
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
         // Eviction estimates a cutoff age from a sample, and removes all older entries. The {c} entries of a batch
-        // share one age, so a batch is evicted as a whole. The size limit aims the cutoff at the middle of the second
+        // share one age, so they are evicted together. The size limit aims the cutoff at the middle of the second
         // batch, so that a sampling error does not reach the third batch.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())

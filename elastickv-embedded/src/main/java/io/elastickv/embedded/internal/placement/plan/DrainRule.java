@@ -58,7 +58,8 @@ final class DrainRule {
 
     /**
      * Plans as many leadership transfers away from the draining node as possible. Returns the number of transfers that
-     * remain to be done, not counting shards that have no other replica that could lead.
+     * remain to be done, including the transfers just planned. A shard is not counted if no other replica could lead
+     * it, or if an operation on it has failed recently.
      */
     private int transferLeaderships(int node) {
         int left = 0;

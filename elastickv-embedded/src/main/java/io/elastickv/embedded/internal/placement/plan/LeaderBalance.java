@@ -19,9 +19,9 @@ import java.util.List;
  * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
  * leads.
  *
- * <p>A cluster may have load although no node needs to shed any (see {@link Shortage}). In that case, the rule does not
- * even out the leaders' load. The rule only gives more leaderships to nodes that lead far fewer slots than average,
- * such as new nodes.
+ * <p>A cluster may have load although no node needs to shed any (see {@link Shortage}). In that case, the rule's second
+ * stage does not even out the leaders' load. That stage only gives more leaderships to nodes that lead far fewer slots
+ * than average, such as new nodes.
  *
  * <p>Leaderships cannot move in a cycle while the shards' loads are constant. A transfer is planned only if both nodes
  * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares

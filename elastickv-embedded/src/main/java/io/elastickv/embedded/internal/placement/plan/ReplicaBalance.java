@@ -24,8 +24,9 @@ final class ReplicaBalance {
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * How long this rule leaves nodes alone that have run out of CPU capacity. During this time, the rule moves no
-     * replicas to or from such nodes. The time starts at the end of the latest operation that spread load.
+     * How long this rule spares nodes that have run out of CPU capacity, starting at the end of the latest operation
+     * that spread load. During this time, a replica move waits if its target or the shard's leader is such a node. See
+     * {@link #mustWait} for the exception.
      */
     private static final long POSTPONED_MILLIS = 600_000;
 

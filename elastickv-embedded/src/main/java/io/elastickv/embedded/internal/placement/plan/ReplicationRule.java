@@ -170,7 +170,7 @@ final class ReplicationRule {
      *   <li>The follower's node is unreachable.
      *   <li>The follower's node is being drained.
      *   <li>The follower is in the zone that has the most replicas of the shard.
-     *   <li>The follower's node has the highest load.
+     *   <li>The follower's node is the fullest, judged by its number of replicas and its load.
      * </ul>
      */
     private void removeOneOf(int shard, int present) {

@@ -10,9 +10,9 @@ package io.elastickv.embedded.internal.placement.plan;
  *
  * <p>Normally, a shard is split to spread load only if its leader's node is short of CPU capacity.
  *
- * <p>Once any node is short of CPU capacity, whole shards may move between all nodes. For example, the zone rules may
- * allow a shard of overloaded node A to go only to node B, which is already busy. Moving one of B's shards to node C
- * then makes room on B.
+ * <p>While any node is short of CPU capacity, whole shards may also move between the other nodes. For example, the zone
+ * rules may allow a shard of overloaded node A to go only to node B, which is already busy. Moving one of B's shards to
+ * node C then makes room on B.
  *
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.

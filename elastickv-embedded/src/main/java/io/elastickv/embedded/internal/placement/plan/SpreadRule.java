@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * result, a shard is split only if moving whole shards is clearly worse. A shard without load is never chosen.
  *
  * <p>The rule prefers waiting for a good operation to starting a worse operation now. Suppose that the best move or
- * transfer cannot start because too many operations are running. The rule then pretends that the operation has
+ * transfer is delayed by a limit on moves or on transfers per minute. The rule then pretends that the operation has
  * happened, and plans the rest. One run of the planner thus works out the complete target layout.
  *
  * <p>Under a constant load, the rule eventually stops moving load. Each shift of load between two nodes clearly lowers
@@ -37,8 +37,8 @@ final class SpreadRule {
 
     /**
      * Limits how far one run of the planner plans ahead. The rule also plans moves and transfers that cannot start yet
-     * because too many operations are running. Planning thousands of such operations would take seconds in a large
-     * cluster.
+     * because of a limit on moves or on transfers per minute. Planning thousands of such operations would take seconds
+     * in a large cluster.
      *
      * <p>The first 64 operations that cannot start yet do not interrupt the planning. After that, the rule stops
      * planning for a node as soon as one of the node's operations cannot start.

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>If at least one directory survives, all nodes must end up in the original cluster. No node may join a different
  *       cluster in the meantime.
- *   <li>If all directories are lost, all nodes must end up together in one new cluster.
+ *   <li>If all directories are lost, all nodes must end up together in one new cluster. No node may join a new cluster
+ *       before the last directory is lost.
  * </ul>
  *
  * <p>In some simulated clusters, nodes have joined after the cluster was founded. There, all founding nodes (one or
