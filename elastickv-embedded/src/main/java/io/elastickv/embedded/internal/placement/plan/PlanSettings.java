@@ -115,9 +115,9 @@ public record PlanSettings(
      * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
      * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
      *     queue for several times its service time, and the wait grows quickly with more load.
-     * @param room the highest utilization at which a node may take load from a node that is short of capacity.
-     *     Nodes on the same machine measure almost the same utilization, and must not shift load to each other. The
-     *     value is therefore well below {@code scarce}, the utilization from which a node is short of capacity.
+     * @param room the highest utilization at which a node may take load from a node that is short of capacity. Nodes on
+     *     the same machine measure almost the same utilization, and must not shift load to each other. The value is
+     *     therefore well below {@code scarce}, the utilization from which a node is short of capacity.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {
