@@ -39,13 +39,6 @@ final class LeaderBalance {
      */
     private static final double LEAST_PART = 0.5;
 
-    /**
-     * A shard is transferred because of its long-term load only if its current load is at least this fraction of the
-     * long-term load. After a hot spot has moved away, the long-term load stays high for a while although the shard is
-     * idle.
-     */
-    private static final double LEAST_CURRENT = 0.5;
-
     private final PlanningPass planning;
     private final NodeTable nodes;
     private final ShardTable shards;
@@ -270,7 +263,6 @@ final class LeaderBalance {
         double reduction = cost * (higher - after);
         if (after <= higher - Math.max(measure.gain, measure.gainPart * cost)
                 && reduction > bestReduction
-                && (measure.kind != Kind.LEADING_LOAD || shards.leadCost[shard] >= LEAST_CURRENT * cost)
                 && !planning.spreading.isDisturbedBy(shard, to)
                 && isBearable(measure, shards.leadCost[shard], from, to)) {
             bestReduction = reduction;

@@ -193,21 +193,6 @@ final class SpreadingLimitsTest {
     }
 
     @Test
-    void aLeadershipIsNotTransferredBecauseOfALoadThatHasEnded() {
-        for (int id = 0; id < 30; id++) {
-            String leader = id < 12 ? "a" : id < 21 ? "b" : "c";
-            shard(id, 1_000, leader, leader.equals("a") ? "b" : "a", leader.equals("c") ? "b" : "c");
-        }
-        shard(30, 0, "a", "b", "c");
-        loads.put(30, new ShardLoad(10, 1_400, 0, 0, 0, loads.get(30).slots(), List.of(), ShardLoad.NOT_COLD));
-        use.putAll(Map.of("a", 0.5, "b", 0.5, "c", 0.5));
-
-        assertThat(planned(Rule.LEADER_BALANCE))
-                .isNotEmpty()
-                .noneMatch(transfer -> transfer.groups().contains(30));
-    }
-
-    @Test
     void replicasAreNotEvenedOutWhileAHotSpotIsAboutToBeSpread() {
         overloadOneNode();
         for (int id = 4; id < 16; id++) {
