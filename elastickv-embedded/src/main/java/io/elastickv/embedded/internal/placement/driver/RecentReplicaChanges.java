@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement.driver;
 
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
@@ -20,15 +21,23 @@ final class RecentReplicaChanges {
     /** The time after an operation for which its result is trusted more than the observed replicas. */
     private static final long TRUSTED_MILLIS = 10_000;
 
-    /** The latest change of each shard's replicas, if that change was completed recently. */
-    private final Map<Integer, OfReplicas> changes = new HashMap<>();
+    private final DriverContext context;
+
+    /** The latest completed changes of each shard's replicas, oldest first. */
+    private final Map<Integer, List<PastOperation>> changes = new HashMap<>();
 
     RecentReplicaChanges(DriverContext context) {
+        this.context = context;
         for (PastOperation past : context.catalog().past()) {
-            if (past.operation() instanceof OfReplicas change) {
-                boolean trusted = past.outcome() == PastOperation.Outcome.DONE
-                        && context.now() - context.period().endOf(past) < TRUSTED_MILLIS;
-                changes.compute(change.shard(), (shard, earlier) -> trusted ? change : null);
+            if (!(past.operation() instanceof OfReplicas change)) {
+                continue;
+            }
+            if (past.outcome() == PastOperation.Outcome.FAILED) {
+                changes.remove(change.shard()); // The result of a failed change is unknown.
+            } else if (past.outcome() == PastOperation.Outcome.DONE) {
+                List<PastOperation> recent = changes.computeIfAbsent(change.shard(), shard -> new ArrayList<>());
+                recent.removeIf(earlier -> past.endedMillis() - earlier.endedMillis() >= TRUSTED_MILLIS);
+                recent.add(past);
             }
         }
         context.catalog()
@@ -37,12 +46,26 @@ final class RecentReplicaChanges {
                 .forEach(running -> running.operation().groups().forEach(changes::remove));
     }
 
-    /** Returns the observed replicas of the shard, with the result of a recent change applied to them. */
-    ReplicaSet correct(int shard, ReplicaSet observed) {
-        OfReplicas change = changes.get(shard);
-        if (change == null) {
+    /** Returns the observed replicas of the shard, with the results of recent changes applied to them. */
+    ReplicaSet correct(CatalogShard shard, ReplicaSet observed) {
+        List<PastOperation> recent = changes.get(shard.id());
+        // The operations' own end times are unsuitable here, because an earlier driver's wrong clock can raise them.
+        long ageMillis = context.now() - context.period().read(shard.stamps().movedMillis());
+        if (recent == null || Math.abs(ageMillis) >= TRUSTED_MILLIS) {
             return observed;
         }
+        String removedLast = ((OfReplicas) recent.get(recent.size() - 1).operation()).removes();
+        if (removedLast != null && observed.on(removedLast) == null) {
+            return observed; // The removal is the last step of a change, so the observed list is up to date.
+        }
+        ReplicaSet corrected = observed;
+        for (PastOperation past : recent) {
+            corrected = apply((OfReplicas) past.operation(), corrected);
+        }
+        return corrected;
+    }
+
+    private static ReplicaSet apply(OfReplicas change, ReplicaSet observed) {
         String removed = change.removes();
         String added = change.adds();
         List<ReplicaState> replicas = new ArrayList<>(observed.replicas());

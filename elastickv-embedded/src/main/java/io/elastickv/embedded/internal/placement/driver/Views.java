@@ -120,7 +120,7 @@ final class Views {
 
     private ShardState state(CatalogShard shard) {
         ReplicaSet observed = context.members().get(shard.id());
-        ReplicaSet known = observed == null ? null : recentChanges.correct(shard.id(), observed);
+        ReplicaSet known = observed == null ? null : recentChanges.correct(shard, observed);
         return new ShardState(
                 shard.id(),
                 shard.epoch(),

@@ -227,6 +227,20 @@ class PlacementDriverTest {
     }
 
     @Test
+    void aReplicaThatIsLostJustAfterAMoveIsReplacedAtOnce() {
+        DriverRig rig = quiet(4, 4);
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.rounds(2);
+        rig.request(new Request.Move(2, "n4", "n2"));
+        rig.settle(20, 1);
+        rig.world.groups.get(2).replicas.remove("n2");
+
+        rig.rounds(12);
+
+        assertThat(rig.world.groups.get(2).replicas).hasSize(3);
+    }
+
+    @Test
     void aReplicaThatIsNotSeenYetGoesWithItsMergedShard() {
         DriverRig rig = quiet(4, 4);
         rig.rounds(2);
