@@ -64,8 +64,9 @@ final class ReplicaBalance {
                     "balancing is paused because some nodes do not answer and may come back");
             return;
         }
-        if (planning.loaded && !planning.shortage.isNowhere() && UnsettledLoads.exist(planning)) {
-            return; // The next passes may spread load to the nodes that a move would keep busy.
+        if (awaitsSpreading()) {
+            planning.recordNotDone(RULE, "the number of replicas", "the load of a saturated node is spread first");
+            return;
         }
         double high = mean + tolerated(balance.start() * mean - mean);
         double low = mean - tolerated(mean - mean / balance.start());
@@ -94,6 +95,21 @@ final class ReplicaBalance {
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));
+    }
+
+    /**
+     * Returns whether the next passes may spread a saturated node's load, which needs the nodes that a move would keep
+     * busy. A node without any replica does not wait, because a bursty load may never settle.
+     */
+    private boolean awaitsSpreading() {
+        boolean saturated = false;
+        for (int n = 0; n < nodes.size; n++) {
+            if (nodes.hostable[n] && count[n] == 0) {
+                return false;
+            }
+            saturated |= nodes.isUp(n) && planning.shortage.isSaturated(n);
+        }
+        return saturated && planning.loaded && !planning.shortage.isNowhere() && UnsettledLoads.exist(planning);
     }
 
     private boolean hasRoom() {

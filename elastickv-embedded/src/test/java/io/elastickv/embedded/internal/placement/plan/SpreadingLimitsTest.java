@@ -199,7 +199,12 @@ final class SpreadingLimitsTest {
             shard(id, 0, "d", "e", "f");
         }
         changing = true;
+        nodes.keySet().forEach(node -> use.put(node, node.equals("a") ? 1.0 : 0.1));
         assertThat(planned(Rule.COUNT_BALANCE)).isEmpty();
+
+        nodes.put("new", NodeState.active("new", ""));
+        assertThat(planned(Rule.COUNT_BALANCE)).isNotEmpty();
+        nodes.remove("new");
 
         for (int id = 0; id < 3; id++) {
             report(id, 0, 10);
