@@ -124,9 +124,10 @@ public final class Checkpointer {
                 return;
             }
         }
-        unhurried.remove(groupId);
-        requested.add(groupId);
-        pollSoon.run();
+        boolean hurried = unhurried.remove(groupId);
+        if (requested.add(groupId) || hurried) {
+            pollSoon.run();
+        }
     }
 
     /**

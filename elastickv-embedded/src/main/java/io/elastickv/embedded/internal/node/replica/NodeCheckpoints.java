@@ -61,6 +61,8 @@ public final class NodeCheckpoints {
                 threads.background(),
                 () -> threads.control(this::poll),
                 System::nanoTime);
+        // Another node's request must not start a checkpoint before the node has set the real exclusions.
+        checkpointer.excludeWhile(group -> true);
         this.server = new SnapshotServer(
                 group -> {
                     ShardHost host = shards.get(group);
