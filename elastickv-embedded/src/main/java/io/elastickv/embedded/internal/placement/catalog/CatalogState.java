@@ -239,8 +239,8 @@ public final class CatalogState {
      */
     public CatalogState apply(CatalogDelta delta) {
         if (delta.from() != revision) {
-            throw new IllegalArgumentException("cannot apply a change that is based on revision " + delta.from()
-                    + " to revision " + revision + " of the catalog");
+            throw new IllegalArgumentException("a change that is based on revision " + delta.from()
+                    + " cannot be applied to revision " + revision + " of the catalog");
         }
         Draft draft = new Draft();
         draft.revision = new CatalogCodec.Revision(revision, millis);
